@@ -1,4 +1,4 @@
-// The balancer on a trace of CPU use, beside no balancing and a threshold policy.
+// The balancer on a trace of CPU use, beside no balancing and a policy modelled on Proxmox's.
 // docs/benchmarks.md has the protocol and the trace's format.
 #include <glog/logging.h>
 
@@ -9,6 +9,7 @@
 #include <fstream>
 #include <iostream>
 #include <numeric>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -96,7 +97,7 @@ class Replay {
 
   bool fits() const { return fits_; }
 
-  enum class Policy : uint8_t { kNone, kThreshold, kBalancer };
+  enum class Policy : uint8_t { kNone, kBestMove, kBalancer };
   struct Outcome {
     double overloaded_percent = 0;
     double moves_per_day = 0;
@@ -108,7 +109,7 @@ class Replay {
       if (policy == Policy::kBalancer) Record(next - 1);
       if (next < kDay) continue;
       if (policy == Policy::kBalancer) Balance(next - 1);
-      if (policy == Policy::kThreshold) ShedAboveThreshold(next - 1);
+      if (policy == Policy::kBestMove) MakeBestMove(next - 1);
       overloaded += std::ranges::count_if(
           SumByNode(next), [&](float cores) { return cores > static_cast<float>(setup_.cores); });
     }
@@ -166,26 +167,30 @@ class Replay {
     for (const Move& move : plan.moves) Apply(move);
   }
 
-  // Beloglazov and Buyya's minimum migration time: least memory first, to the idlest node that
-  // stays below the threshold.
-  void ShedAboveThreshold(size_t sample) {
-    const float limit = 0.8F * static_cast<float>(setup_.cores);
-    std::vector<float> cores = SumByNode(sample);
-    std::vector<size_t> order(placed_.size());
-    std::iota(order.begin(), order.end(), 0);
-    std::ranges::stable_sort(order, {}, [&](size_t vm) { return setup_.vms[vm].size.memory_mib; });
-    for (const size_t vm : order) {
+  // Modelled on the defaults of Proxmox VE 9.2: if the nodes' standard deviation exceeds 30 % of
+  // their mean load, makes the best single move, provided that it lowers the deviation by 10 %.
+  void MakeBestMove(size_t sample) {
+    const std::vector<float> cores = SumByNode(sample);
+    const auto nodes = static_cast<float>(cores.size());
+    const float mean = std::accumulate(cores.begin(), cores.end(), 0.0F) / nodes;
+    float variance = 0;
+    for (const float each : cores) variance += (each - mean) * (each - mean) / nodes;
+    if (std::sqrt(variance) <= 0.3F * mean) return;
+    float lowest_variance = 0.9F * 0.9F * variance;
+    std::optional<Move> best;
+    for (size_t vm = 0; vm < placed_.size(); ++vm) {
       const size_t source = Fleet::RowOf(placed_[vm].node());
       const size_t target = FindLowest(vm, [&](size_t row) { return cores[row]; });
+      if (target == setup_.nodes) continue;
       const float demand = setup_.vms[vm].cores[sample];
-      if (cores[source] <= limit || target == setup_.nodes || cores[target] + demand > limit)
-        continue;
-      Apply({.vm = placed_[vm].slot,
-             .from = placed_[vm].holding,
-             .to = {.node = Fleet::IdOfRow(target)}});
-      cores[source] -= demand;
-      cores[target] += demand;
+      const float after = variance + 2 * demand * (cores[target] + demand - cores[source]) / nodes;
+      if (after >= lowest_variance) continue;
+      lowest_variance = after;
+      best = Move{.vm = placed_[vm].slot,
+                  .from = placed_[vm].holding,
+                  .to = {.node = Fleet::IdOfRow(target)}};
     }
+    if (best.has_value()) Apply(*best);
   }
 
   const Setup& setup_;
@@ -222,7 +227,7 @@ Setup MakeFull(Setup setup) {
 std::vector<bench::Result> Measure(const Setup& setup) {
   using Outcome = Replay::Outcome;
   const std::vector<Outcome> ours = RunStarts(setup, Replay::Policy::kBalancer);
-  const std::vector<Outcome> threshold = RunStarts(setup, Replay::Policy::kThreshold);
+  const std::vector<Outcome> best_move = RunStarts(setup, Replay::Policy::kBestMove);
   const auto compare = [&](bench::Result result, double Outcome::* field,
                            const std::vector<Outcome>& baseline, double target) {
     const auto mean = [&](const std::vector<Outcome>& outcomes) {
@@ -244,10 +249,10 @@ std::vector<bench::Result> Measure(const Setup& setup) {
   const double target = setup.is_full ? 1.3 : 0.99;
   return {compare({.subject = overloaded, .unit = "%", .peer = "no balancing"},
                   &Outcome::overloaded_percent, RunStarts(setup, Replay::Policy::kNone), target),
-          compare({.subject = overloaded, .unit = "%", .peer = "threshold"},
-                  &Outcome::overloaded_percent, threshold, target),
-          compare({.subject = "balancer: moves a day" + suffix, .peer = "threshold"},
-                  &Outcome::moves_per_day, threshold, setup.is_full ? 85 : 63)};
+          compare({.subject = overloaded, .unit = "%", .peer = "best single move"},
+                  &Outcome::overloaded_percent, best_move, target),
+          compare({.subject = "balancer: moves a day" + suffix, .peer = "best single move"},
+                  &Outcome::moves_per_day, best_move, setup.is_full ? 85 : 63)};
 }
 
 }  // namespace

@@ -154,6 +154,7 @@ void BM_Azure(benchmark::State& state, Sample sample, const std::string& policy)
   const std::vector<VmArrival> vms = ReadVms(sample.file);
   Result fixed;
   for (auto _ : state) {
+    CHECK_EQ(Fleet(sample.enough).Run(vms, policy).rejected, 0U) << "raise Sample::enough";
     while (sample.too_few + 1 < sample.enough) {
       const size_t servers = (sample.too_few + sample.enough) / 2;
       (Fleet(servers).Run(vms, policy).rejected == 0 ? sample.enough : sample.too_few) = servers;
@@ -166,6 +167,8 @@ void BM_Azure(benchmark::State& state, Sample sample, const std::string& policy)
 }
 BENCHMARK_CAPTURE(BM_Azure, bernoulli, kBernoulli, "")->Iterations(1);
 BENCHMARK_CAPTURE(BM_Azure, batched, kBatched, "")->Iterations(1);
+BENCHMARK_CAPTURE(BM_Azure, bernoulli_best_fit, kBernoulli, "least_available")->Iterations(1);
+BENCHMARK_CAPTURE(BM_Azure, batched_best_fit, kBatched, "least_available")->Iterations(1);
 BENCHMARK_CAPTURE(BM_Azure, bernoulli_lifetimes, kBernoulli, "lifetime_aware")->Iterations(1);
 BENCHMARK_CAPTURE(BM_Azure, batched_lifetimes, kBatched, "lifetime_aware")->Iterations(1);
 
@@ -203,9 +206,16 @@ Row AzureRow(const char* subject, const char* run, const std::string& counter, d
           .higher_is_better = counter == "empty"};
 }
 
+Row ServersRow(const char* subject, const char* run, double target) {
+  Row row = AzureRow(subject, run, "servers", target);
+  row.peers = {
+      {.name = "best fit", .benchmark = absl::StrCat("BM_Azure/", run, "_best_fit/iterations:1")}};
+  return row;
+}
+
 const bool rows = Promise({
-    AzureRow("servers for Azure bernoulli_0", "bernoulli", "servers", 1297),
-    AzureRow("servers for Azure batched_0", "batched", "servers", 1715),
+    ServersRow("servers for Azure bernoulli_0", "bernoulli", 1297),
+    ServersRow("servers for Azure batched_0", "batched", 1715),
     AzureRow("empty servers of 1,460, Azure bernoulli_0", "bernoulli", "empty", 255),
     AzureRow("servers for Azure bernoulli_0, lifetime_aware", "bernoulli_lifetimes", "servers",
              1293),

@@ -36,7 +36,6 @@ size_t CountPlaced(const std::vector<NodeSpec>& hosts, const std::vector<PlaceRe
   return placed;
 }
 
-// A host's cost is its number, so that the cheapest is the first that fits.
 void BM_Huawei(benchmark::State& state, const std::string& sequence, const std::string& policy) {
   const std::vector<NodeSpec> hosts = ReadHuaweiHosts();
   const std::vector<PlaceRequest> vms = ReadHuaweiRequests(sequence);
@@ -73,7 +72,7 @@ void BM_HuaweiCopies(benchmark::State& state, const std::string& sequence) {
 #define HUAWEI(sequence)                                                           \
   BENCHMARK_CAPTURE(BM_Huawei, sequence, #sequence, "")->Iterations(1);            \
   BENCHMARK_CAPTURE(BM_HuaweiCopies, sequence, #sequence)->Arg(12)->Iterations(1); \
-  BENCHMARK_CAPTURE(BM_Huawei, sequence##_first_fit, #sequence, "cost_optimized")->Iterations(1)
+  BENCHMARK_CAPTURE(BM_Huawei, sequence##_best_fit, #sequence, "least_available")->Iterations(1)
 HUAWEI(C1);
 HUAWEI(C2);
 HUAWEI(C4);
@@ -85,9 +84,8 @@ Row HuaweiRow(const std::string& sequence) {
           .unit = "",
           .reach = 4998 - 30,
           .higher_is_better = true,
-          .peers = {{.name = "first fit",
-                     .benchmark = absl::StrCat("BM_Huawei/", sequence, "_first_fit/iterations:1"),
-                     .ratio = 1}}};
+          .peers = {{.name = "best fit",
+                     .benchmark = absl::StrCat("BM_Huawei/", sequence, "_best_fit/iterations:1")}}};
 }
 
 Row CopiesRow(const std::string& sequence) {

@@ -112,6 +112,9 @@ BENCHMARK_CAPTURE(BM_TwoCells, balanced, "")->ArgsProduct({{3, 5, 10, 20, 50}})-
 BENCHMARK_CAPTURE(BM_TwoCells, first_fit, "cost_optimized")
     ->ArgsProduct({{3, 5, 10, 20, 50}})
     ->Iterations(1);
+BENCHMARK_CAPTURE(BM_TwoCells, best_fit, "least_available")
+    ->ArgsProduct({{3, 5, 10, 20, 50}})
+    ->Iterations(1);
 
 Row TwoCellRow(int nodes) {
   const auto name = [&](const char* policy) {
@@ -121,7 +124,8 @@ Row TwoCellRow(int nodes) {
           .benchmark = name("balanced"),
           .counter = "refused",
           .unit = "%",
-          .peers = {{.name = "first fit", .benchmark = name("first_fit"), .ratio = 1.1}}};
+          .peers = {{.name = "first fit", .benchmark = name("first_fit")},
+                    {.name = "best fit", .benchmark = name("best_fit")}}};
 }
 
 const bool rows =

@@ -141,7 +141,6 @@ OPENB(gpuspec33, "gpuspec33", 130, "");
 OPENB(multigpu20, "multigpu20", 130, "");
 OPENB(gpushare40, "gpushare40", 130, "");
 OPENB(gpuspec33_full, "gpuspec33", 100, "");
-OPENB(default_fullest, "default", 130, "least_available");
 
 Row OpenbRow(const std::string& subject, const std::string& name, double reach) {
   return {.subject = "GPUs allocated, openb " + subject,

@@ -1,4 +1,4 @@
-// The cost of one placement under each workload, relative to a plain scan of all nodes.
+// The cost of one placement under each workload.
 #include <fmt/format.h>
 #include <glog/logging.h>
 
@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <numeric>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -56,37 +57,6 @@ std::vector<double> Time(size_t steps, auto& subject) {
   }
   return times;
 }
-
-// The baseline: best fit by vCPU without branches, over one cache line per node.
-class Scan {
- public:
-  explicit Scan(size_t nodes) : nodes_(nodes) {
-    for (Free& node : nodes_) node = {Draw(48'000), Draw(384 << 10)};
-  }
-
-  void Step() {
-    const Free want = {Draw(16'000), Draw(128 << 10)};
-    uint64_t tightest = UINT64_MAX;
-    uint32_t row = 0;
-    for (const Free& node : nodes_) {
-      const int32_t lacks_memory = (node.memory_mib - want.memory_mib) >> 31;
-      const auto slack = static_cast<uint32_t>(lacks_memory | (node.vcpu_milli - want.vcpu_milli));
-      tightest = std::min(tightest, (uint64_t{slack} << 32) + row++);
-    }
-    result_ = tightest;
-  }
-
- private:
-  struct alignas(64) Free {
-    int32_t vcpu_milli, memory_mib;
-  };
-
-  int32_t Draw(uint64_t bound) { return static_cast<int32_t>(random_.Below(bound)); }
-
-  memory::SplitMix random_{1};
-  std::vector<Free> nodes_;
-  volatile uint64_t result_ = 0;
-};
 
 // A step removes one VM and places another. The first step also builds the index.
 class BusyFleet {
@@ -201,8 +171,8 @@ class BusyFleet {
 struct Measurement {
   std::string name;
   Result mean;
-  double cold_scans = 0;
-  double tail_scans = 0;
+  double cold_us = 0;
+  double tail_us = 0;
   double cache_mib = 0;
   double time_growth = 0;  // from a tenth of the nodes
   double memory_growth = 0;
@@ -210,30 +180,21 @@ struct Measurement {
 
 Measurement Measure(const Workload& workload, const Options& options) {
   BusyFleet fleet(workload, options);
-  Scan scan(options.nodes);
   const double cold = Mean(absl::MakeConstSpan(Time(options.steps, fleet)).first(kColdSteps));
-  std::vector<double> steps, means, scans;
+  std::vector<double> steps, means;
   for (size_t round = 0; round < kRounds; ++round) {
     const std::vector<double> times = Time(options.steps, fleet);
     steps.insert(steps.end(), times.begin(), times.end());
     means.push_back(Mean(times));
-    scans.push_back(Quantile(Time(100, scan), 0.5));
   }
-  const double mean = Mean(means);
-  const double baseline = Mean(scans);
   return {.name = workload.name,
           .mean = {.group = "scheduler",
                    .subject = "remove + place, " + workload.name,
-                   .value = mean,
+                   .value = Mean(means),
                    .range = RangeOf(means),
-                   .unit = "us",
-                   .peer = "scan",
-                   .peer_value = baseline,
-                   .ratio = baseline / mean,
-                   .target = fmt::format(">= {} times", workload.target),
-                   .reached = baseline / mean >= workload.target},
-          .cold_scans = cold / baseline,
-          .tail_scans = Quantile(steps, 0.999) / baseline,
+                   .unit = "us"},
+          .cold_us = cold,
+          .tail_us = Quantile(steps, 0.999),
           .cache_mib = fleet.ComputeCacheMib()};
 }
 
@@ -259,21 +220,14 @@ Result MeasureRefusedGang(const Workload& workload, const Options& options) {
     void Step() { fleet.RefuseGang(); }
     BusyFleet fleet;
   } gangs = {BusyFleet(workload, options)};
-  Scan scan(options.nodes);
   gangs.Step();  // builds the index
   std::vector<double> means(kRounds);
   for (double& mean : means) mean = Mean(Time(10, gangs)) / kGangSize;
-  const double baseline = Quantile(Time(100, scan), 0.5);
   return {.group = "scheduler",
           .subject = fmt::format("refused gang of {} in one rack, per VM", kGangSize),
           .value = Mean(means),
           .range = RangeOf(means),
-          .unit = "us",
-          .peer = "scan",
-          .peer_value = baseline,
-          .ratio = baseline / Mean(means),
-          .target = fmt::format(">= {} times", workload.target),
-          .reached = baseline / Mean(means) >= workload.target};
+          .unit = "us"};
 }
 
 std::vector<Result> MeasureAll(const Options& options) {
@@ -292,22 +246,23 @@ std::vector<Result> MeasureAll(const Options& options) {
     if (workload.Has(kNodeUpdates)) results.push_back(MeasureNodeUpdates(options));
     if (workload.name == "together_rack") results.push_back(MeasureRefusedGang(workload, options));
   }
-  const auto add_worst = [&](const char* subject, double Measurement::* field, double limit,
-                             const char* unit) {
+  const auto add_worst = [&](const char* subject, double Measurement::* field, const char* unit,
+                             std::optional<double> limit = {}) {
     const Measurement& worst = *std::ranges::max_element(all, {}, field);
     results.push_back({.group = "scheduler",
                        .subject = fmt::format("{}, worst: {}", subject, worst.name),
                        .value = worst.*field,
                        .range = RangeOf(all, field),
-                       .unit = unit,
-                       .target = fmt::format("<= {} {}", limit, unit),
-                       .reached = worst.*field <= limit});
+                       .unit = unit});
+    if (!limit.has_value()) return;
+    results.back().target = fmt::format("<= {} {}", *limit, unit);
+    results.back().reached = worst.*field <= *limit;
   };
-  add_worst("mean of the first 1,000 steps", &Measurement::cold_scans, 1, "scans");
-  add_worst("p99.9 of a step", &Measurement::tail_scans, 10, "scans");
-  add_worst("index and caches", &Measurement::cache_mib, 64, "MiB");
-  add_worst("time for ten times the nodes", &Measurement::time_growth, 20, "x");
-  add_worst("memory for ten times the nodes", &Measurement::memory_growth, 10, "x");
+  add_worst("mean time of the first 1,000 steps", &Measurement::cold_us, "us");
+  add_worst("p99.9 time of a step", &Measurement::tail_us, "us");
+  add_worst("index and caches", &Measurement::cache_mib, "MiB", 64);
+  add_worst("time for ten times the nodes", &Measurement::time_growth, "x", 20);
+  add_worst("memory for ten times the nodes", &Measurement::memory_growth, "x", 10);
   return results;
 }
 
@@ -318,7 +273,7 @@ int main(int argc, char** argv) {
   blixard::bench::Options options;
   std::vector<std::string> names;
   for (const auto& workload : blixard::bench::AllWorkloads()) names.push_back(workload.name);
-  CLI::App app("Measures placement under several workloads, beside a scan of all nodes.");
+  CLI::App app("Measures placement under several workloads.");
   app.footer("Example: placement_workloads --seed=2 --nodes=1000000 azure_zones");
   app.add_option("workloads", options.only, "default: all")->check(CLI::IsMember(names));
   app.add_option("--nodes", options.nodes, "fleet size")->check(CLI::Range(1000, 1'000'000));

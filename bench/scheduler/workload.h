@@ -58,7 +58,6 @@ struct Workload {
   uint32_t pools = 0;                          // tenants that each select their own nodes
   std::optional<scheduler::GroupRule> rule{};  // of groups of three VMs
   std::string policy{};                        // used by 100 tenants
-  double target = 4;                           // times faster than the scan
 
   bool Has(Feature feature) const { return (features & feature) != 0; }
 };

@@ -25,17 +25,4 @@ std::vector<std::string> BlixardTlsFlags(const Credentials& credentials) {
           "--tls-ca=" + server.authority, "--tls-peer-ca=" + client.authority};
 }
 
-std::vector<std::string> EtcdTlsFlags(const Credentials& credentials) {
-  const auto& [server, client] = credentials;
-  if (!server.IsSet()) return {};
-  return {"--client-cert-auth",
-          "--cert-file=" + server.certificate,
-          "--key-file=" + server.key,
-          "--trusted-ca-file=" + server.authority,
-          "--peer-client-cert-auth",
-          "--peer-cert-file=" + server.certificate,
-          "--peer-key-file=" + server.key,
-          "--peer-trusted-ca-file=" + client.authority};
-}
-
 }  // namespace blixard::bench

@@ -20,7 +20,6 @@ Credentials IssueCredentials(const std::string& directory);
 
 // The flags that make a server require certificates from clients and peers. Empty for plaintext.
 std::vector<std::string> BlixardTlsFlags(const Credentials& credentials);
-std::vector<std::string> EtcdTlsFlags(const Credentials& credentials);
 
 }  // namespace blixard::bench
 

@@ -33,15 +33,14 @@ std::string FindProgram(const std::string& name) {
 class Etcd : public Subject {
  public:
   static absl::StatusOr<std::unique_ptr<Subject>> Start(const std::string& program,
-                                                        const std::string& directory,
-                                                        const Credentials& credentials) {
-    auto etcd = std::unique_ptr<Etcd>(new Etcd(credentials));
+                                                        const std::string& directory) {
+    auto etcd = std::make_unique<Etcd>();
     if (absl::Status started = etcd->StartMembers(program, directory); !started.ok()) {
       return started;
     }
     const std::string leader = etcd->AwaitLeader();
     if (leader.empty()) return absl::UnavailableError("etcd: no member leads after 30 s");
-    etcd->stub_ = etcdserverpb::KV::NewStub(etcd->Connect(leader));
+    etcd->stub_ = etcdserverpb::KV::NewStub(Connect(leader));
     return etcd;
   }
 
@@ -61,14 +60,11 @@ class Etcd : public Subject {
     etcdserverpb::PutResponse response{};
   };
 
-  explicit Etcd(Credentials credentials) : credentials_(std::move(credentials)) {}
-
-  std::shared_ptr<grpc::Channel> Connect(const std::string& address) const {
-    return grpc::CreateChannel(address, rpc::ChannelCredentials(credentials_.client));
+  static std::shared_ptr<grpc::Channel> Connect(const std::string& address) {
+    return grpc::CreateChannel(address, grpc::InsecureChannelCredentials());
   }
 
   absl::Status StartMembers(const std::string& program, const std::string& directory) {
-    const std::string scheme = credentials_.server.IsSet() ? "https://" : "http://";
     std::array<std::string, 3> peers;
     std::vector<std::string> cluster;
     {
@@ -81,20 +77,19 @@ class Etcd : public Subject {
       }
       for (size_t i = 0; i < peers.size(); ++i) {
         clients_.push_back(ports[2 * i].address());
-        peers[i] = scheme + ports[2 * i + 1].address();
+        peers[i] = "http://" + ports[2 * i + 1].address();
         cluster.push_back(absl::StrCat("member-", i, "=", peers[i]));
       }
     }
     for (size_t i = 0; i < peers.size(); ++i) {
-      const std::string client = scheme + clients_[i];
+      const std::string client = "http://" + clients_[i];
       const std::string data = absl::StrCat(directory, "/etcd-", i);
-      std::vector<std::string> command = EtcdTlsFlags(credentials_);
-      command.insert(command.begin(),
-                     {program, "--name", absl::StrCat("member-", i), "--data-dir", data,
-                      "--listen-client-urls", client, "--advertise-client-urls", client,
-                      "--listen-peer-urls", peers[i], "--initial-advertise-peer-urls", peers[i],
-                      "--initial-cluster", absl::StrJoin(cluster, ","), "--log-level", "error"});
-      auto member = rpc::ChildProcess::Start(command, data + ".log");
+      auto member = rpc::ChildProcess::Start(
+          {program, "--name", absl::StrCat("member-", i), "--data-dir", data,
+           "--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls",
+           peers[i], "--initial-advertise-peer-urls", peers[i], "--initial-cluster",
+           absl::StrJoin(cluster, ","), "--log-level", "error"},
+          data + ".log");
       if (!member.ok()) return member.status();
       members_.push_back(*std::move(member));
     }
@@ -132,7 +127,6 @@ class Etcd : public Subject {
                         });
   }
 
-  const Credentials credentials_;
   std::vector<std::string> clients_;
   std::vector<rpc::ChildProcess> members_;
   std::unique_ptr<etcdserverpb::KV::Stub> stub_;
@@ -142,11 +136,10 @@ class Etcd : public Subject {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Subject>> StartEtcd(const std::string& directory,
-                                                   const Credentials& credentials) {
+absl::StatusOr<std::unique_ptr<Subject>> StartEtcd(const std::string& directory) {
   const std::string program = FindProgram("etcd");
   if (program.empty()) return absl::NotFoundError("etcd is not installed (etcd-server)");
-  return Etcd::Start(program, directory, credentials);
+  return Etcd::Start(program, directory);
 }
 
 }  // namespace blixard::bench

@@ -119,23 +119,27 @@ absl::Status Measure(std::vector<Server>& servers, int outstanding, int rounds) 
   return absl::OkStatus();
 }
 
+Result Summarize(const std::string& what, const Server& server, double Measured::* figure) {
+  return {.group = "service",
+          .subject = what,
+          .value = server.Median(figure),
+          .range = RangeOf(server.rounds, figure),
+          .unit = figure == &Measured::calls_per_second ? "calls/s" : "us"};
+}
+
 // `least` times better than the peer; 0: no target.
 Result Compare(const std::string& what, const Server& ours, const Server& peer,
                double Measured::* figure, double least) {
-  const bool is_rate = figure == &Measured::calls_per_second;
-  const double value = ours.Median(figure);
+  Result result = Summarize(what, ours, figure);
   const double peer_value = peer.Median(figure);
-  const double ratio = is_rate ? value / peer_value : peer_value / value;
-  return {.group = "service",
-          .subject = what,
-          .value = value,
-          .range = RangeOf(ours.rounds, figure),
-          .unit = is_rate ? "calls/s" : "us",
-          .peer = peer.name,
-          .peer_value = peer_value,
-          .ratio = ratio,
-          .target = least == 0 ? "" : fmt::format(">= {:g} times", least),
-          .reached = least == 0 ? std::nullopt : std::optional(ratio >= least)};
+  const bool is_rate = figure == &Measured::calls_per_second;
+  result.peer = peer.name;
+  result.peer_value = peer_value;
+  result.ratio = is_rate ? result.value / peer_value : peer_value / result.value;
+  if (least == 0) return result;
+  result.target = fmt::format(">= {:g} times", least);
+  result.reached = result.ratio >= least;
+  return result;
 }
 
 // Each part has its own servers, which end before the next part starts.
@@ -210,19 +214,20 @@ class ServiceBenchmark {
     return absl::OkStatus();
   }
 
+  // Has no baseline: with TLS, etcd 3.4 serves gRPC through a slower path (etcd issue 15402).
   absl::Status MeasureMutualTls() {
     const std::string data = data_ + "/tls";
     std::filesystem::create_directories(data);
     const Credentials credentials = IssueCredentials(data);
-    auto etcd = StartEtcd(data, credentials);
-    if (!etcd.ok()) return absl::IsNotFound(etcd.status()) ? absl::OkStatus() : etcd.status();
     auto ours = StartBlixard(blixardd_, data, Entry::kLeader, credentials);
     if (!ours.ok()) return ours.status();
-    std::vector<Server> servers = {{"blixardd", *std::move(ours)}, {"etcd put", *std::move(etcd)}};
+    std::vector<Server> servers = {{"blixardd", *std::move(ours)}};
     for (const int outstanding : {64, 512}) {
       if (absl::Status status = Measure(servers, outstanding, rounds_); !status.ok()) return status;
-      CompareCosts(fmt::format("CreateVm, {} in flight, mutual TLS", outstanding), servers[0],
-                   servers[1], 0);
+      const std::string what = fmt::format("CreateVm, {} in flight, mutual TLS", outstanding);
+      results_.push_back(Summarize(what, servers[0], kRate));
+      results_.push_back(
+          Summarize(what + ", replicas' CPU per call", servers[0], &Measured::server_cpu_us));
     }
     return absl::OkStatus();
   }

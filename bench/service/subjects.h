@@ -40,8 +40,7 @@ absl::StatusOr<std::unique_ptr<Subject>> StartEcho(const std::string& program,
 void ServeEcho(const std::string& address);  // until the process is ended
 
 // Put on three members of etcd, with a value as long as a CreateVm. kNotFound: it is not installed.
-absl::StatusOr<std::unique_ptr<Subject>> StartEtcd(const std::string& directory,
-                                                   const Credentials& credentials = {});
+absl::StatusOr<std::unique_ptr<Subject>> StartEtcd(const std::string& directory);
 
 }  // namespace blixard::bench
 
