@@ -73,7 +73,6 @@ double Simulate(const std::vector<VmSpec>& sizes, int64_t nodes, uint64_t seed) 
   scheduler::Scheduler scheduler;
   for (int64_t i = 0; i < nodes; ++i) {
     node.name = absl::StrCat(i);
-    node.labels = {{"cost", node.name}};  // makes cost_optimized a first fit
     CHECK(scheduler.AddNode(node).ok());
   }
   const double mean_lifetime =
@@ -109,9 +108,6 @@ void BM_TwoCells(benchmark::State& state, const std::string& policy) {
   state.counters["refused"] = 100 * refused / kSeeds;
 }
 BENCHMARK_CAPTURE(BM_TwoCells, balanced, "")->ArgsProduct({{3, 5, 10, 20, 50}})->Iterations(1);
-BENCHMARK_CAPTURE(BM_TwoCells, first_fit, "cost_optimized")
-    ->ArgsProduct({{3, 5, 10, 20, 50}})
-    ->Iterations(1);
 BENCHMARK_CAPTURE(BM_TwoCells, best_fit, "least_available")
     ->ArgsProduct({{3, 5, 10, 20, 50}})
     ->Iterations(1);
@@ -124,8 +120,7 @@ Row TwoCellRow(int nodes) {
           .benchmark = name("balanced"),
           .counter = "refused",
           .unit = "%",
-          .peers = {{.name = "first fit", .benchmark = name("first_fit")},
-                    {.name = "best fit", .benchmark = name("best_fit")}}};
+          .peers = {{.name = "best fit", .benchmark = name("best_fit")}}};
 }
 
 const bool rows =
