@@ -1,97 +1,115 @@
-"""Tests the generator of the benchmark tables."""
+"""Tests the generator of the benchmark tables and charts."""
 
+import shutil
 import tempfile
 import unittest
 from pathlib import Path
+from xml.etree import ElementTree
 
-from bench_docs import HEADLINES, Result, number, table, update
+from bench_docs import BLOCK, PAGES, RESULTS, update
+from bench_report.charts import Chart, draw
+from bench_report.results import Result, Run, parse_runs
+from bench_report.selection import CHARTS, TABLES
+from bench_report.tables import Bound, Measured, Published, Row, table
+from bench_report.units import number, quantity
+
+SOURCE = Path(__file__).resolve().parents[2]
+FILES = (*PAGES, *CHARTS, RESULTS)
 
 
-def result(subject: str, peer: str | None) -> Result:
-    return Result(
-        group="raft", subject=subject, value=1.5, unit="ns",
-        lowest_value=1.25, highest_value=2,
-        peer=peer, peer_value=6 if peer else None, ratio=4 if peer else None,
-    )
+def result(subject: str, peer: str | None = None, ratio: float = 4) -> Result:
+    return Result(group="raft", subject=subject, value=1500, unit="ns", lowest_value=900, highest_value=2000,
+                  peer=peer, peer_value=1500 * ratio if peer else None, ratio=ratio if peer else None)
 
 
-def page(name: str, body: str = "old\n") -> str:
-    return f"before\n<!-- bench:{name} -->\n{body}<!-- /bench -->\nafter\n"
+def first_row(row: Row, *results: Result) -> str:
+    return table([row], [Run("abc", "m", list(results))]).splitlines()[2]
 
 
 class FormatTest(unittest.TestCase):
     def test_rounds_numbers(self) -> None:
-        self.assertEqual(
-            [number(n) for n in (0, 0.09984, 95.84, 1291, 218_432.1)],
-            ["0", "0.0998", "95.8", "1,291", "218,000"],
-        )
+        self.assertEqual([number(n) for n in (0, 0.09984, 95.84, 99.99, 1291, 218_432.1, -11.54)],
+                         ["0", "0.0998", "95.8", "100", "1,291", "218,000", "-11.5"])
 
-    def test_lists_a_subject_once_with_all_baselines(self) -> None:
-        text = table([result("a", peer) for peer in (None, "x", "y")])
-        self.assertEqual(
-            text.splitlines()[2:],
-            ["| a | 1.50 ns | 1.25–2 | x: 6 | 4 |", "|  |  |  | y: 6 | 4 |"],
-        )
+    def test_chooses_readable_units(self) -> None:
+        for value, unit, want in ((128e6, "ns", "128 ms"), (0.008, "ms", "8 µs"), (0.4, "ns", "0.400 ns"),
+                                  (2.64, "thousand/s", "2,640/s"), (237, "", "237"), (95.8, "%", "95.8 %")):
+            self.assertEqual(quantity(value, unit), want)
 
-    def test_omits_empty_columns(self) -> None:
-        self.assertNotIn("Baseline", table([result("a", None)]))
+    def test_shows_the_chosen_baseline_even_if_it_wins(self) -> None:
+        self.assertEqual(first_row(Row("A", "a", Measured("Y 1.0", "y")), result("a", "x"), result("a", "y", 0.5)),
+                         "| A | 1.50 µs | 0.900–2 | Y 1.0: 750 ns | 0.50 |")
+
+    def test_omits_other_baselines_and_empty_columns(self) -> None:
+        self.assertEqual(first_row(Row("A", "a"), result("a", "x")), "| A | 1.50 µs | 0.900–2 |")
+
+    def test_refuses_a_result_without_the_chosen_baseline(self) -> None:
+        with self.assertRaisesRegex(ValueError, 'baseline "y"'):
+            first_row(Row("A", "a", Measured("Y", "y")), result("a", "x"))
+
+    def test_compares_with_upper_and_lower_bounds(self) -> None:
+        for bound, want in ((3000, "| B: 3 µs | 0.50 |"), (750, "| B: 750 ns | 0.50 |")):
+            self.assertIn(want, first_row(Row("A", "a", Bound("B")), result("a"), result(f"a: gap to {bound}")))
+
+    def test_compares_with_a_published_result(self) -> None:
+        self.assertIn("| P: 1 µs | 1.50 |", first_row(Row("A", "a", Published("P", 1000)), result("a")))
+
+    def test_names_only_the_runs_of_its_rows(self) -> None:
+        runs = [Run(name * 3, machine, [result(name)]) for name, machine in zip("abcd", "mmnn")]
+        self.assertEqual(table([Row(name, name) for name in "aabc"], runs).splitlines()[-1],
+                         "Measured at `aaa`, `bbb` on m; at `ccc` on n.")
+
+    def test_chart_has_proportional_bars_and_escaped_labels(self) -> None:
+        svg = ElementTree.fromstring(draw(Chart("t", "ns", {"a < b": [10], "c": [40]})))
+        short, long = (float(rect.attrib["width"]) for rect in svg.findall("{*}rect[@x]"))
+        self.assertEqual(long, 4 * short)
+        self.assertEqual([text.text for text in svg.findall("{*}text")], ["t", "a < b", "10 ns", "c", "40 ns"])
 
 
 class UpdateTest(unittest.TestCase):
+    """Works on a copy of the published files."""
+
     def setUp(self) -> None:
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.docs = self.root / "docs/benchmarks.md"
-        self.docs.parent.mkdir()
-        self.docs.write_text(page("run") + page("raft"))
-        (self.root / "README.md").write_text(page("headlines"))
-        self.results = [result(*key) for key in HEADLINES]
+        for name in FILES:
+            (self.root / name).parent.mkdir(exist_ok=True)
+            shutil.copyfile(SOURCE / name, self.root / name)
+        self.before = self.read()
+        results = [each for run in parse_runs(self.before[RESULTS]) for each in run.results]
+        self.full = [each for each in results if each["group"] != "kubernetes"]
+        self.optional = [each for each in results if each["group"] == "kubernetes"]
+
+    def read(self) -> dict[str, str]:
+        return {name: (self.root / name).read_text("utf-8") for name in FILES}
+
+    def changed_tables(self) -> set[str]:
+        return {block[2] for page in PAGES for block in BLOCK.finditer(self.read()[page])
+                if block[0] not in self.before[page]}
+
+    def test_published_files_match_the_stored_results(self) -> None:
+        update(self.root)
+        self.assertEqual([name for name, text in self.read().items() if text != self.before[name]], [],
+                         "run tools/bench_docs.py")
 
     def test_replaces_only_marked_blocks(self) -> None:
-        update(self.root, self.results, "new\n")
-        self.assertEqual(
-            self.docs.read_text("utf-8"),
-            page("run", "new\n") + page("raft", table(self.results)),
-        )
+        update(self.root, Run("new", "m", self.full))
+        for page in PAGES:
+            self.assertEqual(BLOCK.sub("", self.read()[page]), BLOCK.sub("", self.before[page]))
 
-    def test_only_the_readme_has_display_names(self) -> None:
-        update(self.root, self.results, "new\n")
-        readme = (self.root / "README.md").read_text("utf-8")
-        for (subject, _), name in HEADLINES.items():
-            self.assertIn(f"| {name} | 1.50 ns |", readme)
-            self.assertIn(f"| {subject} |", self.docs.read_text("utf-8"))
-
-    def test_shows_a_result_once_without_its_unfair_baselines(self) -> None:
-        subject = "VMs placed, Azure"
-        unfair = [result(subject, peer) for peer in ("first fit", "threshold")]
-        update(self.root, self.results + unfair, "new\n")
-        self.assertEqual(
-            self.docs.read_text("utf-8"),
-            page("run", "new\n") + page("raft", table(self.results + [result(subject, None)])),
-        )
-
-    def test_incomplete_run_changes_nothing(self) -> None:
-        for first, missing in ((len(self.results), "raft"), (1, "CreateVm")):
-            with self.assertRaisesRegex(ValueError, missing):
-                update(self.root, self.results[first:], "new\n")
-            self.assertEqual(self.docs.read_text(), page("run") + page("raft"))
-
-    def test_full_run_keeps_an_optional_table(self) -> None:
-        self.docs.write_text(page("kubernetes"))
-        update(self.root, self.results, "new\n")
-        self.assertEqual(self.docs.read_text(), page("kubernetes"))
+    def test_full_run_replaces_all_but_the_optional_group(self) -> None:
+        update(self.root, Run("new", "m", self.full))
+        self.assertEqual(self.changed_tables(), set(TABLES) - {"kubernetes"})
+        self.assertEqual([run.results for run in parse_runs(self.read()[RESULTS])], [self.optional, self.full])
 
     def test_optional_group_replaces_only_its_table(self) -> None:
-        others = page("run") + page("raft")
-        self.docs.write_text(others + page("kubernetes", ""))
-        optional = result("a", "x")
-        optional["group"] = "kubernetes"
-        update(self.root, [optional], "new\n")
-        self.assertEqual(
-            self.docs.read_text("utf-8"),
-            others + page("kubernetes", "new\n\n" + table([optional])),
-        )
-        readme = (self.root / "README.md").read_text()
-        self.assertEqual(readme, page("headlines"))
+        update(self.root, Run("new", "m", self.optional))
+        self.assertEqual(self.changed_tables(), {"kubernetes"})
+
+    def test_incomplete_run_changes_nothing(self) -> None:
+        for missing in ("", "CreateVm", "Raft commits, gRPC, 64 in flight"):
+            with self.assertRaisesRegex(ValueError, f"no result.*{missing}"):
+                update(self.root, Run("new", "m", [each for each in self.full if missing not in each["subject"]]))
+            self.assertEqual(self.read(), self.before)
 
 
 if __name__ == "__main__":

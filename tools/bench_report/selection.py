@@ -1,0 +1,137 @@
+"""The results that the manual shows.
+
+A row gets a baseline only if that is another project's program, a published result, a proven bound or the best simple
+alternative. Keep the rows that Blixard loses. The versions in the labels are those of Debian 12, except Kubernetes'.
+"""
+
+from .charts import Chart
+from .results import Run, find, find_suffixes
+from .tables import Bound, Measured, Published, Row
+
+ETCD = Measured("etcd 3.4", "etcd put")
+KUBERNETES = Measured("Kubernetes 1.34", "Kubernetes tuned")
+C_RAFT = Measured("C-raft 0.15", "C-raft 0.15")
+BEST_FIT = Measured("best fit", "best fit")
+BEST_MOVE = Measured("best single move", "best single move")
+LRU = Measured("LRU with a mutex", "mutex LRU")
+UNPOOLED = Measured("without pools", "naive, counted")
+
+CREATE = Row("Create a VM, 64 calls in flight", "CreateVm, 64 in flight", ETCD)
+PLACE = Row("Remove and place a VM, 100,000 mixed nodes", "remove + place, hosts_azure_zones")
+HUAWEI = Row("VMs placed, of 4,998 in Huawei's trace C1", "VMs placed, Huawei C1", BEST_FIT)
+COMMITS = [
+    Row("Raft commits over TCP, 1 in flight", "Raft commits, TCP, 1 in flight", C_RAFT),
+    Row("Raft commits over TCP, 512 in flight", "Raft commits, TCP, 512 in flight", C_RAFT),
+    Row("Their p99 latency", "Raft commits, TCP, 512 in flight, p99", C_RAFT),
+]
+POOL = Row("Acquire and release a pooled object", "pool acquire + release, 1 thread",
+           Measured("mimalloc 2.0", "mimalloc"))
+ALLOCATIONS = [
+    Row("Create 1,000 proposals", "proposal creation, 1000 proposals", UNPOOLED),
+    Row("Schedule 100 VMs, apart from storing them", "scheduling of 100 VMs, beyond the stored state", UNPOOLED),
+    Row("Serialize 100 log entries", "serialization of a batch of 100 entries", UNPOOLED),
+]
+
+# By the name in a page's <!-- bench:NAME -->.
+TABLES = {
+    "headlines": [*ALLOCATIONS, POOL, *COMMITS, PLACE, HUAWEI, CREATE],
+    "service": [
+        Row("Create a VM, 1 call in flight", "CreateVm, 1 in flight"),
+        CREATE,
+        Row("Their p99 latency", "CreateVm, 64 in flight, p99", ETCD),
+        Row("Their CPU time per call", "CreateVm, 64 in flight, replicas' CPU per call", ETCD),
+        Row("64 in flight, through a follower", "CreateVm, 64 in flight, through a follower"),
+        Row("64 in flight, with mutual TLS", "CreateVm, 64 in flight, mutual TLS"),
+        Row("`PlaceVms`, batches of 1,000", "PlaceVms, batches of 1000"),
+        Row("Create and delete, 100,000 nodes", "create + delete, five dashboards open, 100,000 nodes"),
+    ],
+    "agents": [
+        Row("Memory of all replicas, per agent", "10000 agents, memory of all replicas per agent"),
+        Row("Until all are heard after the leader's loss", "10000 agents, until all are heard after a leader's loss"),
+    ],
+    "kubernetes": [
+        Row("Placements", "placements, Blixard", KUBERNETES),
+        Row("Servers' CPU time per placement", "server CPU per placement, Blixard", KUBERNETES),
+    ],
+    "scheduler": [
+        PLACE,
+        Row("With an uncached custom score", "remove + place, custom_score"),
+        Row("By measured load", "remove + place by measured load, 100000 nodes"),
+        Row("State per node, without its name", "a node in the applied state, excluding its name"),
+        Row("State per VM, without its name", "a VM, excluding its name"),
+    ],
+    "quality": [
+        Row("Servers needed, Azure `bernoulli_0`", "servers for Azure bernoulli_0", BEST_FIT),
+        Row("Servers needed, Azure `batched_0`", "servers for Azure batched_0", BEST_FIT),
+        HUAWEI,
+        Row("GPUs allocated, Alibaba's default list", "GPUs allocated, openb default at 130 %",
+            Published("FGD, as published", 95.39)),
+    ],
+    "operations": [
+        Row("Empty nodes after 600 moves, state W", "empty nodes, W, 600 moves", Bound("optimum")),
+        Row("Large VMs that fit after 150 moves, state H", "large VMs that fit, H, 150 moves", Bound("upper bound")),
+        Row("Load deviation after 600 moves, state F", "load deviation, F, 600 moves", Bound("lower bound")),
+        Row("Preemption, mean", "preemption among 100,000 nodes, mean"),
+    ],
+    "balancer": [
+        Row("Overloaded node samples", "balancer: overloaded node samples", BEST_MOVE),
+        Row("Moves a day", "balancer: moves a day", BEST_MOVE),
+    ],
+    "raft": [
+        *COMMITS,
+        Row("Raft commits over gRPC, 1 in flight", "Raft commits, gRPC, 1 in flight", C_RAFT),
+        Row("p99 latency during a snapshot at 80 MiB/s", "p99 latency during a snapshot at 80 MiB/s"),
+        Row("1,000 idle groups, CPU per process", "1000 groups: idle CPU per process"),
+        Row("1,000 idle groups, memory per group", "1000 groups: resident memory per idle group"),
+    ],
+    "memory": [
+        POOL,
+        Row("String pool hit", "string pool hit, 1000 names of 9 to 16 bytes",
+            Measured("Abseil 20220623", "absl::flat_hash_set, no lock")),
+        Row("`FlatMap` insertion", "FlatMap build, per element, numbers",
+            Measured("Abseil 20220623", "absl::flat_hash_map")),
+        Row("`ArcCache` hit", "ArcCache of 100 numbers, 0 % misses", LRU),
+        Row("`ArcCache` miss", "ArcCache of 100 numbers, 100 % misses", LRU),
+        Row("Tracker with sampled call sites", "tracker with sampled call sites"),
+    ],
+    "allocations": ALLOCATIONS,
+}
+
+PLUGIN_WORKLOADS = ("custom_score", "cached_plugin", "cached_plugin_distinct")
+
+
+def both_sides(runs: list[Run], subject: str, baseline: Measured) -> list[float]:
+    _, result = find(runs, subject, baseline.peer)
+    if result["peer_value"] is None:
+        raise ValueError(f'"{subject}" has no value for the baseline "{baseline.peer}"')
+    return [result["value"], result["peer_value"]]
+
+
+def placement_chart(runs: list[Run]) -> Chart:
+    prefix = "remove + place, "
+    times = {name: [find(runs, prefix + name)[1]["value"]]
+             for name in find_suffixes(runs, prefix) if name not in PLUGIN_WORKLOADS}
+    return Chart("Remove and place a VM among 100,000 nodes, by workload (lower is better)", "us",
+                 dict(sorted(times.items(), key=lambda item: item[1])))
+
+
+def raft_chart(runs: list[Run]) -> Chart:
+    rates = {load: both_sides(runs, f"Raft commits, TCP, {load}", C_RAFT)
+             + [find(runs, f"Raft commits, gRPC, {load}")[1]["value"]]
+             for load in ("1 in flight", "64 in flight", "512 in flight", "4 KiB, 64 in flight")}
+    return Chart("Synced commits on three processes (higher is better)", "thousand/s", rates,
+                 ("Blixard, TCP", C_RAFT.label, "Blixard, gRPC"))
+
+
+def cache_chart(runs: list[Run]) -> Chart:
+    loads = ("0 % misses", "10 % misses", "100 % misses", "0 % misses, 2 threads", "10 % misses, 2 threads")
+    return Chart("A cache lookup with a string key (lower is better)", "ns",
+                 {load: both_sides(runs, f"ArcCache of 100 names, {load}", LRU) for load in loads},
+                 ("ArcCache", LRU.label))
+
+
+CHARTS = {
+    "docs/bench_placement.svg": placement_chart,
+    "docs/bench_raft.svg": raft_chart,
+    "docs/bench_cache.svg": cache_chart,
+}
