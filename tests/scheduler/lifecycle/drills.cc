@@ -280,6 +280,10 @@ void Drill::OfferNode(const std::string& node, const std::string& drained) {
     const bool waits = (vm.node.empty() || vm.node == drained || RecordOf(vm.node).fenced()) &&
                        vm.status.target.empty() && !nominated.contains(vm.id);
     if (!waits || !vm.is_plain || !ranks.contains(vm.name)) continue;
+    // The new node has no agent to receive a live migration.
+    if (vm.node == drained && vm.status.observed == stored::VM_RUNNING &&
+        !vm.status.options.template_name().empty())
+      continue;
     uint32_t available = FreeVcpus(node);
     for (const Vm& other : vms) {
       if ((other.node == node || other.status.target == node) && !other.has_group &&
