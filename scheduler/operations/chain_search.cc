@@ -119,7 +119,8 @@ ChainSearch::Chain ChainSearch::FindChain(uint32_t vm, size_t max_cost, float li
         arrival ? load->ComputeCostAfter(*arrival, row, ejection.vms) + load->Price(ejection.vms)
                 : targets_.Score(node, ejection.usable - arriving.size) +
                       targets_.weights().displaced * 2 * node.LoadOf(ejection.usable - node.usable);
-    if (score == kAnyCost) return false;  // more memory must be freed
+    if (score == kAnyCost || !draft_.HasMemoryForLostVm(claim, row, ejection.vms))
+      return false;  // more memory must be freed
     const auto is_best = [&] {
       return score < limit &&
              std::tie(ejection.cost, score) < std::tie(best.ejection.cost, best.score);

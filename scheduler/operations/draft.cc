@@ -201,8 +201,7 @@ bool Draft::AcceptsReleased(uint32_t vm, const Claim& claim, size_t row) {
   const Misfit misfit = CheckNode(engine_, claim.demand.uses_pools() ? WithoutQuota(claim) : claim,
                                   node, CheckFor::kPlacement);
   if (misfit != Misfit::kNone) return false;
-  // The summary still counts the VMs that have made way, and the recovery checks the memory itself.
-  if (claim.reason == PlacementReason::kRecovery) return true;
+  if (claim.reason == PlacementReason::kRecovery) return HasMemoryForLostVm(claim, row, {});
   if (repairing_ != kNoIndex) {  // it may overload its target, but must not get guests killed
     return !summary_ || summary_->Extrapolate(fleet(), row).busy[1] + ExpectedLoad(claim)[1] <=
                             static_cast<float>(fleet().physical_limit(row, 1));
@@ -212,6 +211,18 @@ bool Draft::AcceptsReleased(uint32_t vm, const Claim& claim, size_t row) {
   if (is_urgent_) return penalty < kInfeasible;
   const bool is_least = penalty == 0 && engine_.plugins.unnamed.empty();  // those may be negative
   return is_least || (penalty < kInfeasible && penalty <= Penalty(claim, source(vm)).preferences);
+}
+
+bool Draft::HasMemoryForLostVm(const Claim& claim, size_t row,
+                               absl::Span<const uint32_t> leaving) const {
+  const uint32_t wanted = claim.demand.resources.memory_mib;
+  if (claim.reason != PlacementReason::kRecovery || !summary_ || wanted == 0) return true;
+  float used = summary_->Extrapolate(fleet(), row).busy[1] + static_cast<float>(wanted);
+  for (const Entry& move : moves_) {
+    if (source(move.vm) == row) used -= ExpectedLoad(vms_[move.vm].claim)[1];
+  }
+  for (const uint32_t vm : leaving) used -= ExpectedLoad(vms_[vm].claim)[1];
+  return used <= static_cast<float>(fleet().physical_limit(row, 1));
 }
 
 RuleExcess Draft::Excess(uint32_t vm) {

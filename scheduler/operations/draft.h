@@ -87,6 +87,9 @@ class Draft {
   bool HasRoom(uint32_t vm, size_t row) const;
   // The same if the row had enough capacity.
   bool RulesAccept(uint32_t vm, size_t row);
+  // Whether a recovery would pass the memory limit once `leaving` have left too. True for other
+  // VMs.
+  bool HasMemoryForLostVm(const Claim& claim, size_t row, absl::Span<const uint32_t> leaving) const;
   // The parts of Accepts, for a caller that has released several VMs in a transaction.
   bool AcceptsReleased(uint32_t vm, const Claim& claim, size_t row);
   RuleExcess Excess(uint32_t vm);

@@ -17,14 +17,11 @@
 namespace blixard::rpc::manifest {
 namespace {
 
-// Naming `balanced` makes no difference while that is the cluster's default, and older exports
-// leave it out.
+// Older exports leave out `balanced`, which makes no difference while that is the cluster's
+// default.
 bool HasEquivalentPolicy(const PlanBuilder& builder, const Vm& stated, const v1::Vm& live) {
-  const auto is_balanced = [](const std::string& policy) {
-    return policy.empty() || policy == scheduler::kDefaultPolicy;
-  };
-  return is_balanced(stated.policy()) && is_balanced(live.needs().policy()) &&
-         is_balanced(live.status().default_policy()) &&
+  return stated.policy().empty() && live.needs().policy() == scheduler::kDefaultPolicy &&
+         !live.status().has_default_policy() &&
          builder.files.manifest().settings().default_policy() == v1::ClusterSettings::BALANCED;
 }
 

@@ -109,6 +109,7 @@ class Balancer::Round {
     // The load is balanced in a later round, once the lost VMs are part of it.
     const std::vector<MoveForRoom> room = PlanRoom(max_moves, is_cancelled);
     if (!room.empty()) {
+      result.makes_room = true;
       result.plan.moves.clear();
       for (const MoveForRoom& each : room) result.plan.moves.push_back(each.move);
       result.plan.load_gains.assign(room.size(), {});
@@ -164,6 +165,8 @@ class Balancer::Round {
         preempting.insert(table.hold(hold).vm());
     }
     if (nodes.empty()) return {};
+    // The leader's summary may still count the VMs that the previous plan has moved.
+    if (auto& load = sandbox_.engine().policy_state.load) load = Summarize(Time::duration::max());
     std::vector<ResidentVm> vms = sandbox_.ListResidents(Sandbox::Purpose::kFailover);
     for (size_t i = 0; i < vms.size(); ++i) {
       ResidentVm& vm = vms[i];
@@ -171,7 +174,9 @@ class Balancer::Round {
                               !preempting.contains(vm.id) && !table.vm(vm.id).has_migration() &&
                               lifecycle::FindStrayCopy(table, vm.id) == kNoNode;
       if (!needs_room) vm = vms_[i];
-      vm.is_movable &= !vm.is_resting;
+      // Only the rest after a plan's move or a failure counts, which is enough to prevent bouncing.
+      vm.is_movable &=
+          !vm.is_resting || (vm.previous_node == kNoNode && table.vm(vm.id).failed_target() == 0);
       vm.claim.excluded_rows = vm.claim.last_resort_rows;  // a repair ignores mere preferences
     }
     return PlanRoomForRecovery(sandbox_.engine(), std::move(vms), max_moves, is_cancelled);
@@ -280,14 +285,19 @@ std::optional<std::string> Balancer::RunRound(Time now, absl::FunctionRef<bool()
     mark_requests_ = round.ListMarks({}, term(), now - term_start_);
     return std::nullopt;
   }
-  std::string waiting_for = lifecycle::FindReasonToYield(round.state());
+  std::string waiting_for =
+      lifecycle::FindReasonToYield(round.state(), lifecycle::PlanPurpose::kLoad);
   std::shared_ptr<const LoadPlan> plan;
-  if (waiting_for.empty()) {
-    planned_recoveries_ = ListBlockedRecoveries(round.state().lifecycle());
+  if (lifecycle::FindReasonToYield(round.state(), lifecycle::PlanPurpose::kAny).empty()) {
     absl::StatusOr<LoadPlan> planned =
         round.Plan(ComputeMaxMoves(round.state().ledger().fleet()), is_cancelled);
-    waiting_for = std::string(planned.status().message());
-    if (planned.ok()) plan = std::make_shared<LoadPlan>(*std::move(planned));
+    const bool makes_room = planned.ok() && planned->makes_room;
+    // Other work may take the room before the last move, so new moves get an early round again.
+    planned_recoveries_ = ListBlockedRecoveries(round.state().lifecycle());
+    if (makes_room && std::exchange(room_moves_, planned->plan.moves) != planned->plan.moves)
+      planned_recoveries_.clear();
+    if (makes_room || waiting_for.empty()) waiting_for = std::string(planned.status().message());
+    if (planned.ok() && waiting_for.empty()) plan = std::make_shared<LoadPlan>(*std::move(planned));
   }
   mark_requests_ =
       round.ListMarks({.plan = plan == nullptr ? nullptr : &plan->plan, .waiting_for = waiting_for},

@@ -42,6 +42,7 @@ struct LoadPlan {
   // The running VMs that the plan could not consider.
   uint32_t vms_without_history = 0;
   uint32_t resting_vms = 0;
+  bool makes_room = false;  // for a blocked recovery, instead of balancing the load
 };
 
 // Thread-safe, but only one thread may call Poll.
@@ -101,6 +102,7 @@ class Balancer {
   Time next_round_;
   Time next_early_round_;
   std::map<uint64_t, uint32_t> planned_recoveries_;  // the blocked ones that the last plan knew
+  std::vector<Move> room_moves_;                     // of the last plan that made room
   Time next_sweep_;
   Time next_summary_;
   std::pair<uint64_t, size_t> summarized_moves_;

@@ -94,6 +94,22 @@ TEST_P(MeasuredMemoryTest, RecoveryFollowsTheFirstSamplesOfANewLeader) {
   ExpectRunsOnlyOn("lost", "b");
 }
 
+TEST_P(MeasuredMemoryTest, BalancerFreesMeasuredMemoryForARecovery) {
+  Boot("small", {.vcpus = 1, .node = "b"});
+  Boot("medium", {.vcpus = 2, .node = "b"});
+  UseGib("small", 1);
+  UseGib("medium", 2);
+  AddHosts("c", 4);
+  UseGib("base", 8);
+  PlaceByLoad();
+  Do(calls::Configure(
+      [](stored::Settings& all) { all.set_balancer_mode(stored::Settings::APPLY); }));
+  PowerOffAndFence("a");
+  WaitIntervals(4);
+  ExpectRunsOnlyOn("lost", "b");
+  EXPECT_EQ(hosts.transfers(), 2U);
+}
+
 TEST_P(MeasuredMemoryTest, RecoveryUsesItsReservation) {
   Do(calls::Reserve(1, {.vcpus = 8, .node = "b", .wait_seconds = 3600}));
   PlaceByLoad();

@@ -53,6 +53,16 @@ class SmallClusterTest : public LifecycleTest {
     Wait(40);
     return id;
   }
+  // "large" fits "b" or "c" only after a migration between them.
+  void ScatterRoom() {
+    Do(calls::Configure([](Settings& all) { all.set_balancer_mode(Settings::APPLY); }));
+    AddHostsWithTemplate("bcd");
+    Add("large", {.vcpus = 4, .node = "d"});
+    for (const std::string node : {"b", "c"}) {
+      Add(node + "-x", {.vcpus = 2, .node = node});
+      Add(node + "-y", {.vcpus = 3, .node = node});
+    }
+  }
   DomainLoss PredictLossOfA() {
     Sandbox sandbox(planner());
     return PlanFailover(
@@ -141,6 +151,26 @@ TEST_F(SmallClusterTest, BalancerMakesRoomForABlockedRecovery) {
   EXPECT_EQ(hosts.transfers(), 1U);
 }
 
+TEST_F(SmallClusterTest, StoppedVmsLeaveTheRoomThatTheBalancerNeeds) {
+  ScatterRoom();
+  for (const char* vm : {"old-1", "old-2", "old-3"}) AddStopped(vm, {.node = "d"});
+  const uint64_t id = PowerOffAndFence("d");
+  Wait(40);
+  EXPECT_EQ(Status("large").observed, stored::VM_RUNNING);
+  EXPECT_EQ(Op(id).done(), 3U);
+}
+
+TEST_F(SmallClusterTest, BalancerMakesRoomWhileAMaintenanceAwaitsItsConfirmation) {
+  ScatterRoom();
+  AddHostsWithTemplate("a");
+  Do(calls::Maintain({.runs_command = false}));
+  Wait(10);
+  ASSERT_TRUE(Node("a").in_maintenance());
+  PowerOffAndFence("d");
+  Wait(40);
+  EXPECT_EQ(Status("large").observed, stored::VM_RUNNING);
+}
+
 TEST_F(SmallClusterTest, BalancerOnlyRecommendsRoomInThatMode) {
   ExpectBlocked(LoseTwin(Settings::RECOMMEND), "dns-1",
                 "vm explain, and make room with vm migrate");
@@ -183,6 +213,34 @@ TEST_F(SmallClusterTest, NodeWithoutAnAgentIsTheLastResortOfARecoveryButNotOfADr
   PowerOffAndFence("a");
   EXPECT_EQ(NodeOf("x"), "z");
   EXPECT_THAT(Status("x").message, testing::HasSubstr("its node has no agent"));
+}
+
+TEST_F(SmallClusterTest, DrainIsBlockedByARestartOnANodeWithoutAnAgent) {
+  AddNodes("z");
+  AddHostsWithTemplate("a");
+  Add("x", {.eviction = stored::EVICTION_RESTART});
+  AddStopped("old", {});
+  const uint64_t id = Do(calls::Drain("a", stored::EVICTION_STOP));
+  Wait(10);
+  ExpectBlocked(id, "x", "has not started");
+  Do(calls::Confirm("x"));
+  Wait(2);
+  EXPECT_EQ(Op(id).state(), stored::Operation::SUCCEEDED);
+  EXPECT_EQ(NodeOf("old"), "a");
+}
+
+TEST_F(SmallClusterTest, RecoveryWaitsForHeldRoomInsteadOfTakingTheLastResort) {
+  Do(calls::Configure([](Settings& all) { all.set_mass_failure_percent(100); }));
+  AddNodes("z");
+  AddHostsWithTemplate("abc");
+  Add("x", {.vcpus = 8, .node = "a"});
+  Add("urgent", {.vcpus = 8, .node = "b", .priority = 1});
+  hosts["b"].is_connected = false;
+  Wait(kLease + 5);
+  PowerOffAndFence("a");
+  hosts["b"].Repair();
+  Wait(10);
+  ExpectRunsOnlyOn("x", "c");
 }
 
 TEST_F(SmallClusterTest, FailingVmStaysWithTheAgents) {

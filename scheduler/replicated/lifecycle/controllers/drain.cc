@@ -103,6 +103,10 @@ Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest, cons
     obstacle.lacks_room = move_group.misfit.has_value();
     return obstacle;
   }
+  // No agent could start it there later, whereas staying costs a stopped VM nothing.
+  if (editor.table().operation(id).fallback() == stored::EVICTION_STOP && record.stopped() &&
+      HasAgent(editor.table().node(guest.vm.node)) && UsesLastResort(editor, move_group))
+    return Immovable(BlockedBy(record, "only a node without an agent fits"));
   // One member that cannot follow would leave the group split.
   for (const Member& member : move_group.members) {
     std::optional<Blocker> blocker = CheckStart(editor, member.guest, kNoNode);
@@ -188,8 +192,8 @@ std::optional<Blocker> AwaitRestarts(Editor& editor, uint64_t id) {
       continue;
     editor.WaitFor(guest);
     awaited.push_back(vm);
-    const bool is_stuck =
-        record.failures() > 0 || IsUnavailable(editor.table().node(guest.vm.node));
+    const stored::NodeRecord& node = editor.table().node(guest.vm.node);
+    const bool is_stuck = record.failures() > 0 || IsUnavailable(node) || !HasAgent(node);
     KeepWorst(worst, is_stuck ? BlockedBy(record, "it has not started on ",
                                           editor.Describe(guest.vm.node), "; see vm get")
                               : WaitingFor(record, "its guest to start"));

@@ -70,7 +70,8 @@ void Complete(Editor& editor, PlacedVmRecord& guest) {
   Reassign(is_cold ? PowerState::kDown : PowerState::kRunning, guest.record);
   Update(editor, migration.operation(), [&](stored::Operation& operation) {
     operation.set_done(operation.done() + 1);
-    if (migration.restarts() && HasAgent(editor.table().node(guest.vm.node)))
+    if (migration.restarts() && (HasAgent(editor.table().node(guest.vm.node)) ||
+                                 HasAgent(editor.table().node(NodeId{source}))))
       operation.add_restarted(guest.id());
     if (operation.kind() == stored::Operation::REBALANCE) guest.record.set_rebalanced_from(source);
   });

@@ -46,7 +46,7 @@ Result Validate(const Editor& editor, const stored::LifecycleRequest::Plan& plan
   if (plan.automatic()) {
     if (editor.table().settings().balancer_mode() != stored::Settings::APPLY)
       return Refuse(OutcomeCode::kUnsuitable, "the balancer is not in the mode apply");
-    const std::string reason = FindReasonToYield(editor.state());
+    const std::string reason = FindReasonToYield(editor.state(), PlanPurpose::kAny);
     return reason.empty() ? Result{} : Refuse(OutcomeCode::kUnsuitable, reason);
   }
   for (const uint64_t id : editor.index().active) {
@@ -180,7 +180,7 @@ void DropOutdatedSteps(Editor& editor, uint64_t id) {
   const uint64_t end =
       operation.created() +
       std::max<uint64_t>(kMinLifeSeconds, uint64_t{2} * settings.load_interval_seconds());
-  std::string reason = FindReasonToYield(editor.state(), id);
+  std::string reason = FindReasonToYield(editor.state(), PlanPurpose::kAny, id);
   if (editor.now() >= end) reason = "the plan is outdated";
   if (settings.balancer_mode() != stored::Settings::APPLY)
     reason = "the balancer's mode was changed";
@@ -250,18 +250,20 @@ void DropMoves(Editor& editor, uint64_t id, uint64_t end) {
 }
 
 // A blocked drain or recovery may wait for days, and takes any capacity that a move frees first.
-std::string FindReasonToYield(const PlannedState& state, uint64_t own) {
+std::string FindReasonToYield(const PlannedState& state, PlanPurpose purpose, uint64_t own) {
   using stored::Operation;
   const LifecycleTable& table = state.lifecycle();
   if (table.is_restoring()) return "not all nodes have reported since the restore";
   if (HasMassFailure(state)) return "many nodes have failed";
+  const bool may_make_room = purpose == PlanPurpose::kAny && !table.index().fenced.empty();
   for (const uint64_t id : table.index().active) {
     const Operation& operation = table.operation(id);
     const bool is_evacuation =
         operation.kind() == Operation::DRAIN || operation.kind() == Operation::RECOVER;
     const char* activity = is_evacuation && !operation.blocked() ? "emptying a node" : nullptr;
     if (operation.kind() == Operation::REBALANCE && id != own) activity = "rebalancing";
-    if (operation.kind() == Operation::MAINTAIN && !operation.maintenance().is_paused())
+    if (operation.kind() == Operation::MAINTAIN && !operation.maintenance().is_paused() &&
+        !(may_make_room && operation.blocked()))
       activity = "maintaining nodes";
     if (activity != nullptr) return absl::StrCat("operation ", id, " is ", activity);
   }

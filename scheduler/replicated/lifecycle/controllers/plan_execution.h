@@ -19,7 +19,10 @@ void DropMoves(Editor& editor, uint64_t id, uint64_t end);
 
 // Says which work the balancer must leave the cluster to; empty if there is none. `own` is the
 // balancer's operation, if it has one.
-std::string FindReasonToYield(const PlannedState& state, uint64_t own = 0);
+// A plan that makes room for a recovery does not yield to a blocked maintenance. The records do not
+// tell it from others, so they are checked with kAny.
+enum class PlanPurpose : uint8_t { kLoad, kAny };
+std::string FindReasonToYield(const PlannedState& state, PlanPurpose purpose, uint64_t own = 0);
 
 }  // namespace blixard::scheduler::lifecycle
 

@@ -22,6 +22,7 @@
 #include "scheduler/replicated/lifecycle/planning/reservation_loan.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
+#include "scheduler/search/memory_limit.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -63,6 +64,18 @@ std::optional<Blocker> CheckRateLimit(const Editor& editor, const PlacedVmRecord
   return WaitingFor(guest.record, "the recovery rate limit");
 }
 
+// The balancer may gather the scattered room for a running VM, unless stopped ones take it.
+std::optional<Blocker> YieldToRunningVms(const Editor& editor, uint64_t id,
+                                         const PlacedVmRecord& guest) {
+  if (ShouldRun(guest.record) ||
+      editor.table().settings().balancer_mode() != stored::Settings::APPLY ||
+      !editor.agenda().IsAwaited(NoRoomTopic(id)))
+    return std::nullopt;
+  editor.agenda().WaitFor(OperationTopic(id));
+  editor.agenda().WaitFor(GuestsTopic(guest.vm.node));
+  return WaitingFor(guest.record, "the running VMs of its node to get room");
+}
+
 // An operator's fence is proof whatever the other nodes do, so it is never paused by them.
 std::optional<Blocker> CheckPaused(const Editor& editor, NodeId id) {
   if (editor.table().is_restoring()) {
@@ -87,6 +100,17 @@ bool MayRestartElsewhere(const Editor& editor, const PlacedVmRecord& guest) {
   return node.fenced() || (node.silent() && guest.record.options().restart_without_fence());
 }
 
+// A VM stays down on a node of last resort, so it rather waits for held room or for samples.
+void AvoidLastResort(Engine& engine, RequestBuilder& requests, Claim& claim) {
+  if (claim.last_resort_rows == nullptr) return;
+  Claim later = requests.Without(kHeldRoomRule, claim).value_or(claim);
+  later.excluded_rows = claim.last_resort_rows;
+  if (AwaitsMemorySamples(engine)) later.needs_samples = false;
+  Transaction trial(engine.journal);
+  if (PlanPlacement(engine, trial, {.claim = later}).is_placed())
+    claim.excluded_rows = claim.last_resort_rows;
+}
+
 // By the rules of PackLostVms: the lost VMs that affinity ties together leave their groups, and
 // get nodes as a gang or else one by one. They are down, so they need not move in one step.
 MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
@@ -105,6 +129,7 @@ MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
         {.claim = WithoutQuota(requests.Build(transaction.arena(), claim, guest)),
          .node = editor.controller_state().held_room.FindTarget(editor.fleet(), guest.id())});
   }
+  if (gang.size() == 1) AvoidLastResort(engine, requests, gang[0].claim);
   std::vector<Decision> decisions = PlacePreferring(engine, gang);
   if (!decisions.back().is_placed() && gang.size() > 1)
     decisions = PlacePreferring(engine, {gang[0]});
@@ -259,6 +284,7 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmReco
   }
   if (std::optional<Blocker> blocker = FindMoveBlocker(editor.state(), guest.ref(), kRecoveryRules))
     return blocker;
+  if (std::optional<Blocker> waiting = YieldToRunningVms(editor, id, guest)) return waiting;
   // A VM that preempts has counted toward the rate limit since then.
   const uint64_t nomination = FindNomination(editor, id, guest.id());
   if (std::optional<Blocker> waiting = nomination != 0
@@ -281,6 +307,7 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmReco
     return std::nullopt;
   }
   WaitForNode(editor, guest, move_group, may_preempt ? Preempts::kYes : Preempts::kNo);
+  if (is_urgent) editor.agenda().WaitFor(NoRoomTopic(id));
   if (move_group.blocker->is_blocked)
     move_group.blocker->reason += "; see vm explain, and make room with vm migrate";
   return move_group.blocker;

@@ -79,6 +79,8 @@ inline Topic GuestsTopic(NodeId node) { return absl::HashOf('g', node); }  // VM
 inline Topic FenceTopic(NodeId node) { return absl::HashOf('f', node); }
 inline Topic SlotTopic(NodeId node) { return absl::HashOf('s', node); }
 inline Topic OperationTopic(uint64_t operation) { return absl::HashOf('o', operation); }
+// Never changes; it marks the running VMs of that recovery which fit no node.
+inline Topic NoRoomTopic(uint64_t recovery) { return absl::HashOf('r', recovery); }
 // The group's members, rules and budget.
 inline Topic GroupTopic(absl::string_view group) { return absl::HashOf('G', group); }
 
