@@ -174,15 +174,18 @@ absl::StatusOr<SegmentHeader> DecodeSegmentHeader(absl::string_view bytes, uint6
 
 // What identifies the log must match before anything else in it is believed.
 absl::Status CheckOwner(const SegmentHeader& header, const WalOptions& options) {
+  constexpr char kRemedy[] =
+      "; the data directory was created with that ID. Correct the ID, or to form a new, empty "
+      "cluster, give every replica a new data directory (blixardd --data-dir)";
   if (header.cluster != options.cluster) {
     return absl::FailedPreconditionError(
         absl::StrCat("cluster id: want ", static_cast<uint64_t>(options.cluster), ", got ",
-                     static_cast<uint64_t>(header.cluster)));
+                     static_cast<uint64_t>(header.cluster), kRemedy));
   }
   if (header.replica != options.replica) {
     return absl::FailedPreconditionError(
         absl::StrCat("replica id: want ", static_cast<uint64_t>(options.replica), ", got ",
-                     static_cast<uint64_t>(header.replica)));
+                     static_cast<uint64_t>(header.replica), kRemedy));
   }
   return absl::OkStatus();
 }

@@ -25,7 +25,8 @@ void AddOwnTroubles(const v1::ClusterMember& member, Troubles& troubles) {
   if (!member.failure().empty()) add("stopped after a fatal error: " + member.failure());
   if (member.lost_data() && member.last_index() == 0) {
     add("has an empty data directory, but the cluster is already initialized; restart it with its "
-        "original data directory, or remove it and add a replica with a new ID");
+        "original data directory, or remove it and add a replica with a new ID. To form a new, "
+        "empty cluster instead, give every replica a new data directory");
   } else if (member.lost_data()) {
     add("lost acknowledged log entries and does not vote; remove it and add a replica with a new "
         "ID");

@@ -83,11 +83,14 @@ TEST(SegmentTest, HeaderOfAnotherLogIsRefused) {
   other_cluster.cluster = ClusterId{12};
   WalOptions other_replica = Options();
   other_replica.replica = ReplicaId{23};
+  const std::string remedy =
+      "; the data directory was created with that ID. Correct the ID, or to form a new, empty "
+      "cluster, give every replica a new data directory (blixardd --data-dir)";
   EXPECT_THAT(CheckOwner(kHeader, Options()), IsOk());
-  EXPECT_THAT(CheckOwner(kHeader, other_cluster),
-              StatusIs(absl::StatusCode::kFailedPrecondition, "cluster id: want 12, got 11"));
-  EXPECT_THAT(CheckOwner(kHeader, other_replica),
-              StatusIs(absl::StatusCode::kFailedPrecondition, "replica id: want 23, got 22"));
+  EXPECT_THAT(CheckOwner(kHeader, other_cluster), StatusIs(absl::StatusCode::kFailedPrecondition,
+                                                           "cluster id: want 12, got 11" + remedy));
+  EXPECT_THAT(CheckOwner(kHeader, other_replica), StatusIs(absl::StatusCode::kFailedPrecondition,
+                                                           "replica id: want 23, got 22" + remedy));
 }
 
 TEST(SegmentTest, HeaderOfAnotherSequenceIsRefused) {
