@@ -18,4 +18,5 @@ install -D -m 0644 -t "$tree/usr/share/doc/blixard-agent/examples" "$files"/{clo
 install -D -m 0755 -t "$tree/usr/share/doc/blixard-agent/examples" "$files"/cloud-image.{prepare,release}
 install -D -m 0755 -t "$tree/DEBIAN" "$files"/{postinst,prerm,postrm}
 echo /etc/blixard/agent.conf >"$tree/DEBIAN/conffiles"
-print_depends "$tree"
+libraries=$(print_depends "$tree")
+echo "$libraries, python3 (>= 3.11)" # for the installer that blixard-setup writes

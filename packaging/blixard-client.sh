@@ -10,4 +10,6 @@ tree=$2
 version=$3
 
 install_client "$tree" "$version" "$built/rpc/cli/blixardctl"
-print_depends "$tree"
+install_setup "$tree" "$version"
+libraries=$(print_depends "$tree")
+echo "$libraries, python3 (>= 3.11), python3-cryptography"

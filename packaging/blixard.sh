@@ -11,6 +11,7 @@ tree=$2
 version=$3
 
 install_client "$tree" "$version" "$built/rpc/cli/blixardctl"
+install_setup "$tree" "$version"
 install_programs "$tree" "$version" "$built/rpc/daemon/blixardd"
 install -m 0755 -t "$tree/usr/bin" "$root/packaging/fence/blixard-fence"
 install_manual_page "$tree" "$version" "$root/packaging/fence/blixard-fence" --help
@@ -22,4 +23,4 @@ install -D -m 0644 -t "$tree/usr/share/doc/blixard/examples" "$root/packaging/al
 install -D -m 0755 -t "$tree/DEBIAN" "$root"/packaging/{postinst,prerm,postrm}
 printf '%s\n' /etc/blixard/{blixardd.conf,fence.toml} /etc/logrotate.d/blixard >"$tree/DEBIAN/conffiles"
 libraries=$(print_depends "$tree")
-echo "$libraries, python3 (>= 3.11)"
+echo "$libraries, python3 (>= 3.11), python3-cryptography"

@@ -33,6 +33,15 @@ install_client() {
   "$3" completion fish | install -D -m 0644 /dev/stdin "$share/fish/vendor_completions.d/blixardctl.fish"
 }
 
+# install_setup TREE VERSION   installs blixard-setup beside its modules.
+install_setup() {
+  local source=${BASH_SOURCE[0]%/*}/setup target=$1/usr/share/blixard/setup
+  install -D -m 0644 -t "$target" "$source"/*.py
+  install -m 0755 -t "$target" "$source"/{blixard-setup,install}
+  ln -sr "$target/blixard-setup" "$1/usr/bin"
+  install_manual_page "$1" "$2" "$source/blixard-setup" --help
+}
+
 # print_depends TREE   prints the Debian packages that the programs and the postinst script need.
 print_depends() (
   work=$(mktemp -d)

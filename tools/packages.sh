@@ -71,6 +71,7 @@ cmake                    program:cmake               tools/check_cmake
 make                     program:make                tools/check_cmake
 python3-grpcio           python:grpc                 tests of the Python client
 python3-protobuf         python:google.protobuf      tests of the Python client
+python3-cryptography     python:cryptography         blixard-setup, and short-lived test certificates
 openssl                  program:openssl             test certificates
 qemu-utils               program:qemu-img            the shipped template programs
 genisoimage              program:genisoimage         the shipped template programs
@@ -79,7 +80,6 @@ LIST
 fence-agents             -                           tests of blixard-fence
 LIST
   [ "${1:-all}" != chaos ] || cat <<'LIST'
-python3-cryptography     python:cryptography         certificates that expire within seconds
 iproute2                 program:ip                  the network of tools/chaos
 util-linux               program:unshare             its namespaces
 mount                    program:mount               its volumes
@@ -89,6 +89,7 @@ git                      program:git                 tools/lint
 python3                  program:python3             tools/lint
 flake8                   program:flake8              tools/lint
 mypy                     program:mypy                tools/lint
+python3-cryptography     python:cryptography         types for mypy
 LIST
   [ "${1:-all}" != browser ] || cat <<'LIST'
 chromium                 program:chromium            tests of the dashboard

@@ -8,12 +8,13 @@ dpkg-deb --contents "$package"
 
 # The client's package has no service, and no script that could start one.
 dpkg-deb --raw-extract "$(build_package --client)" "$TEST_TMPDIR/client"
-test "$(ls "$TEST_TMPDIR/client/usr/bin")" = blixardctl
+test "$(ls "$TEST_TMPDIR/client/usr/bin" | LC_ALL=C sort | xargs)" = "blixard-setup blixardctl"
 test "$(ls "$TEST_TMPDIR/client/DEBIAN")" = control
 
 cat >"$TEST_TMPDIR/steps" <<'TEXT'
 apt-get install --yes --no-install-recommends /packages/blixard_*.deb
 test -f /etc/logrotate.d/blixard
+HOME=/root blixard-setup /root/lab --replica a=127.0.0.1
 setpriv --reuid=blixard --regid=blixard --init-groups blixardd serve --config /etc/blixard/blixardd.conf &
 export BLIXARD_ENDPOINTS=127.0.0.1:7000
 blixardctl node register n1 --vcpu 4 --memory-gib 8

@@ -1,0 +1,71 @@
+"""The texts of a cluster's config files. inventory.py admits no name or address that would need escaping."""
+import json
+import math
+
+from inventory import Inventory, Machine
+
+
+def replica_config(cluster: Inventory, machine: Machine) -> str:
+    # On an empty disk, a replica that was the only initial voter would bootstrap a second cluster.
+    has_outgrown_one = len(cluster.initial_peers) == 1 and cluster.last_replica_id > 1
+    joins = has_outgrown_one or machine.peer not in cluster.initial_peers
+    peers = [each.peer for each in cluster.replicas] if joins else cluster.initial_peers
+    return f"""\
+# Setting names are the flags of blixardd serve. blixard-setup keeps this file once you have edited it.
+id = {machine.replica_id}
+peer = {json.dumps(peers)}
+data-dir = "/var/lib/blixard/{machine.replica_id}"
+tls = "only"
+tls-ca = "authorities.pem"
+tls-peer-ca = "replicas.pem"
+tls-cert = "replica.pem"
+tls-key = "replica.key"
+fence-command = "/usr/bin/blixard-fence"
+""" + ("join = true\n" if joins else "")
+
+
+def agent_config(cluster: Inventory, machine: Machine) -> str:
+    return f"""\
+# Setting names are the flags of blixard-agent. blixard-setup keeps this file once you have edited it.
+node = "{machine.name}"
+endpoints = {json.dumps(cluster.endpoints)}
+tls-ca = "replicas.pem"
+tls-cert = "agent.pem"
+tls-key = "agent.key"
+migration-uri = "qemu+tls://{machine.uri_host}/system"
+"""
+
+
+def fence_config(cluster: Inventory) -> str:
+    return """\
+# Fill in each host's power device. Then run blixard-setup again, and install the replicas' directories.
+# A host without levels is not fenced automatically. See /usr/share/doc/blixard/host_failure.md.
+""" + "".join(f"""
+[nodes."{host.name}"]
+probe = ["{host.uri_host}:22"]
+# levels = [[{{agent = "fence_ipmilan", ip = "BMC", lanplus = 1, username = "USER", password = "PASSWORD"}}]]
+""" for host in cluster.hosts)
+
+
+def manifest_node(host: Machine) -> str:
+    labels = f', labels: {{blixard/replica: "{host.replica_id}"}}' if host.replica_id else ""
+    return f'{{name: "{host.name}"{labels}}}'
+
+
+def manifest(cluster: Inventory) -> str:
+    hosts = cluster.hosts
+    reserve_percent = math.ceil(100 / len(hosts)) if len(hosts) > 1 else 0
+    # A first byte that ends in "a" is unicast and locally administered.
+    mac_prefix = f"{cluster.random_id[0]}a:{cluster.random_id[1:3]}"
+    nodes = "".join(f"\n  - {manifest_node(host)}" for host in hosts) or " []"
+    return f"""\
+# Apply this file once the agents have registered their hosts. blixard-setup never changes it.
+name: "{cluster.name}"
+settings:
+  balancer_mode: apply  # moves VMs off overloaded hosts
+  failover_reserve_percent: {reserve_percent}  # the largest host's share of the cluster, assuming equal hosts
+  mac_prefix: "{mac_prefix}"  # must differ between the clusters of a network
+pools:
+  - {{name: shared, default_storage: true}}  # the storage that all hosts mount
+nodes:{nodes}
+"""

@@ -1,0 +1,43 @@
+"""Runs blixard-setup in an empty home directory."""
+import os
+import shlex
+import subprocess
+import tempfile
+import tomllib
+import unittest
+from pathlib import Path
+from typing import Any
+
+PROGRAM = Path("packaging/setup/blixard-setup").absolute()
+THREE = "--machine a=127.0.0.1 b=127.0.0.2 c=127.0.0.3"
+
+
+def snapshot(directory: Path) -> dict[str, bytes]:
+    return {str(path.relative_to(directory)): path.read_bytes() for path in directory.rglob("*") if path.is_file()}
+
+
+def append(path: Path, text: str) -> None:
+    path.write_text(path.read_text() + text)
+
+
+class WorkstationTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.home = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        self.prod = self.home / "prod"
+        self.machines = self.prod / "machines"
+
+    def attempt(self, *command: str | Path) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(command, cwd=self.home, env={"HOME": str(self.home), "PATH": os.defpath}, timeout=120,
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    def execute(self, *command: str | Path, code: int = 0) -> str:
+        done = self.attempt(*command)
+        self.assertEqual(done.returncode, code, done.stdout)
+        self.assertNotIn("Traceback", done.stdout)
+        return done.stdout
+
+    def generate(self, flags: str = "", *, code: int = 0, directory: str = "prod") -> str:
+        return self.execute(PROGRAM, directory, *shlex.split(flags), code=code)
+
+    def config(self, machine: str, name: str = "blixardd.conf") -> dict[str, Any]:
+        return tomllib.loads((self.machines / machine / name).read_text())
