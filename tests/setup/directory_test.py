@@ -1,5 +1,5 @@
 """The files that blixard-setup writes, keeps and refuses to write."""
-import json
+import re
 import shutil
 
 from workstation import THREE, WorkstationTest, append, snapshot
@@ -78,8 +78,9 @@ class DirectoryTest(WorkstationTest):
         self.generate(THREE)
         append(self.machines / "c/blixardd.conf", "# mine\n")
         former = snapshot(self.machines / "c")
-        steps = json.loads(self.generate("--remove c --machine c=127.0.0.3 --output=json"))["next_steps"]
-        self.assertEqual([step.split(" cluster ")[1] for step in steps if " cluster " in step],
+        printed = self.generate("--remove c --machine c=127.0.0.3")
+        self.assertIn("correct c in fence.toml", printed)
+        self.assertEqual(re.findall("blixardctl --context prod cluster (.*)", printed),
                          ["remove 3", "add 4 127.0.0.3:7000", "promote 4"])
         self.assertEqual(self.config("c")["data-dir"], "/var/lib/blixard/4")
         self.assertNotEqual((self.machines / "c/replica.key").read_bytes(), former["replica.key"])
