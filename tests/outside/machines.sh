@@ -23,7 +23,7 @@ remove_machines() {
 
 # lose_machine NUMBER   as if its power had failed: with the first process of a container the others end.
 lose_machine() {
-  kill -9 "${machines[$1]}"
+  kill -9 "${machines[$1]}" || true
   unset "machines[$1]"
 }
 
@@ -33,7 +33,7 @@ make_debian() {
   shift
   # In a hook, $1 is the new system.
   # shellcheck disable=SC2016
-  mmdebstrap --variant=apt --include=openssl,procps,systemd-sysv --skip=cleanup/apt --quiet \
+  mmdebstrap --variant=apt --include=openssl,procps,systemd-sysv --skip=cleanup/apt --dpkgopt=force-unsafe-io --quiet \
     --setup-hook='cp -r /etc/apt/sources.list* /etc/apt/apt.conf.d "$1/etc/apt/"' \
     --customize-hook='mkdir "$1/packages"' --customize-hook="cp $* \"\$1/packages\"" \
     --customize-hook='chroot "$1" sh -c "apt-get install --yes --no-install-recommends --download-only /packages/*.deb"' \
@@ -49,7 +49,7 @@ make_network() {
   ip -n "$network" link set lo up
 }
 
-# start_machine NUMBER FOLDER   the system of that folder, at 10.0.0.NUMBER.
+# start_machine NUMBER FOLDER [NSPAWN_FLAG...]   the system of that folder, at 10.0.0.NUMBER.
 start_machine() {
   local at=$network-$1
   if [ ! -e "/run/netns/$at" ]; then
@@ -65,8 +65,8 @@ start_machine() {
     mkdir -p "/sys/fs/cgroup/$1"
     echo $$ >"/sys/fs/cgroup/$1/cgroup.procs"
     exec systemd-nspawn --quiet --keep-unit --register=no --boot --directory="$2" --machine="replica-$3" \
-      --network-namespace-path="/run/netns/$1" --console=pipe
-  ' bash "$at" "$2" "$1" </dev/null >"$2.log" 2>&1 &
+      --network-namespace-path="/run/netns/$1" --console=pipe "${@:4}"
+  ' bash "$at" "$2" "$1" "${@:3}" </dev/null >"$2.log" 2>&1 &
   local container=$! end=$((SECONDS + 120))
   until machines[$1]=$(pgrep --parent "$container") && on "$1" systemctl is-system-running --quiet; do
     [ "$SECONDS" -lt "$end" ] || { tail "$2.log"; echo "machine $1 did not start"; exit 1; }
