@@ -2,6 +2,7 @@
 # To be sourced: machines with systemd on a network of their own, each a container of one Debian. Needs root, a kernel
 # with cgroups of version 2, systemd-nspawn and iproute2. All of it is gone at the end.
 
+export PATH=$PATH:/usr/sbin # Bazel's lacks it, and with it chroot and runuser
 for needed in ip mmdebstrap nsenter systemd-nspawn; do
   command -v "$needed" >/dev/null ||
     { echo "$needed is missing: apt-get install iproute2 mmdebstrap systemd-container util-linux"; exit 1; }

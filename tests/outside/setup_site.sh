@@ -10,8 +10,8 @@ make_site() {
   echo 'APT::Install-Recommends "false";' >debian/etc/apt/apt.conf.d/no-recommends
   # The machines reach no mirror, so they already have Debian's part of what the page installs.
   printf '#!/bin/sh\nexit 101\n' | install /dev/stdin debian/usr/sbin/policy-rc.d
-  DEBIAN_FRONTEND=noninteractive chroot debian apt-get install --yes --quiet dbus iproute2 openipmi openssh-server sudo \
-    libvirt-daemon-system qemu-system-x86 qemu-utils genisoimage fence-agents ipmitool >apt.log 2>&1 ||
+  DEBIAN_FRONTEND=noninteractive chroot debian apt-get install --yes --quiet dbus iproute2 openipmi openssh-server \
+    sudo libvirt-daemon-system qemu-system-x86 qemu-utils genisoimage fence-agents ipmitool >apt.log 2>&1 ||
     { tail apt.log; exit 1; }
   rm debian/usr/sbin/policy-rc.d
   configure_image

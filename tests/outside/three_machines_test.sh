@@ -54,6 +54,7 @@ service_pids() {
 }
 
 [ "$(grep -cE '^\*\*[0-9]+\. ' "$workspace/docs/setup.md")" -eq 12 ] || fail "want the 12 steps that this test runs"
+export DPKG_DEB_COMPRESSOR_TYPE=none # saves time
 package=$(build_package)
 agent=$(build_package --agent)
 client=$(build_package --client)
@@ -163,7 +164,7 @@ ctl --endpoints 10.0.0.1:7000 --tls-ca prod/ca/replicas.pem --token-file token -
 # A rolling upgrade to the next version, as far as Debian can tell.
 dpkg-deb --raw-extract "$package" next
 sed -i 's/^Version: .*/&+next/' next/DEBIAN/control
-dpkg-deb --root-owner-group -Znone --build next blixard-next.deb
+dpkg-deb --root-owner-group --build next blixard-next.deb
 for id in 1 2 3; do
   cp blixard-next.deb "machine-$id/packages"
   on "$id" apt-get install --yes /packages/blixard-next.deb >>install.log 2>&1 || fail "$(tail install.log)"
