@@ -62,7 +62,8 @@ def manifest(cluster: Inventory) -> str:
 # Apply this file once the agents have registered their hosts. blixard-setup never changes it.
 name: "{cluster.name}"
 settings:
-  balancer_mode: apply  # moves VMs off overloaded hosts
+  default_policy: most_available  # spreads VMs, so that a host's failure affects few of them
+  balancer_mode: apply  # moves VMs off overloaded hosts, and makes room for a blocked recovery
   failover_reserve_percent: {reserve_percent}  # the largest host's share of the cluster, assuming equal hosts
   mac_prefix: "{mac_prefix}"  # must differ between the clusters of a network
 pools:

@@ -49,7 +49,8 @@ class ReplicasTest(WorkstationTest):
         manifest.write_text(manifest.read_text().replace(", labels", ", vcpu: 8, memory: 32, labels"))
         self.await_success(f"apply -f {manifest}")
         self.assertEqual(self.ctl("node list -l blixard/replica=3 -o name"), "1.10\n")
-        self.assertIn("failover_reserve_percent: 34", self.ctl("export"))
+        for setting in "failover_reserve_percent: 34", "default_policy: most_available":
+            self.assertIn(setting, self.ctl("export"))
 
         added = self.reserve()
         steps = json.loads(self.generate(f"--replica d={added} -o json"))["next_steps"]
