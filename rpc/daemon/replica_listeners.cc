@@ -56,6 +56,12 @@ absl::Status ReplicaServer::Parts::SetUpAccess() {
 
 grpc::Status ReplicaServer::Parts::Admit(CallContext& call) {
   grpc::Status admitted = admission->Admit(call);
+  if (admitted.ok() && options.no_tenant_disk_forget && !call.tenant.empty() &&
+      call.head().path() == "/blixard.v1.Operations/ForgetDisks") {
+    admitted = {grpc::StatusCode::PERMISSION_DENIED,
+                "forgetting disks requires the role operator (--no-tenant-disk-forget); release "
+                "them, or ask an operator"};
+  }
   if (admitted.ok()) return admitted;
   if (admitted.error_code() == grpc::StatusCode::RESOURCE_EXHAUSTED && IsWrite(call.head()) &&
       absl::StartsWith(call.head().path(), "/blixard.v1.Placement/")) {

@@ -76,6 +76,9 @@ void AddTls(CLI::App& command, ServeFlags& flags) {
   command.add_option("--tokens", flags.service.tls.tokens,
                      "Bearer token file. Each line has the SHA-256 of a token, a role (viewer, "
                      "operator, tenant:NAME or node:NAME) and a client name");
+  command.add_flag("--no-tenant-disk-forget", flags.service.no_tenant_disk_forget,
+                   "Deny disk forget to the role tenant, so that kept disks count toward its quota "
+                   "until they are released. Set it on all replicas");
   command.add_option("--audit-log", flags.service.audit_log,
                      "Audit log file: one JSON line per write, with caller, request and result. "
                      "Default: disabled");

@@ -121,6 +121,9 @@ struct EmbeddedServiceOptions {
   // has another default.
   uint64_t shutdown_delay_ms = 0;
 
+  // Denies ForgetDisks to the role tenant, which could otherwise fill storage beyond its quota.
+  bool no_tenant_disk_forget = false;
+
   // kInvalidArgument, naming the setting. Reads the TLS and token files.
   absl::Status Validate() const;
 };

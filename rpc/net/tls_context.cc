@@ -255,7 +255,7 @@ ShownCertificate CertificateOf(const SSL* connection) {
   const std::unique_ptr<X509, decltype(&X509_free)> certificate(
       SSL_get1_peer_certificate(connection), &X509_free);
   if (certificate == nullptr || SSL_get_verify_result(connection) != X509_V_OK) return {};
-  ShownCertificate shown = {.name = CommonNameOf(certificate.get()),
+  ShownCertificate shown = {.name = CallerNameOf(certificate.get()),
                             .uris = UrisOf(certificate.get())};
   shown.chain = ToPem(certificate.get());
   const STACK_OF(X509)* const between = SSL_get_peer_cert_chain(connection);

@@ -8,6 +8,8 @@
 #include <ctime>
 
 #include "absl/status/status.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 
 namespace blixard::rpc {
@@ -67,6 +69,14 @@ std::string CommonNameOf(const X509* certificate) {
   const ASN1_STRING* const name = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, place));
   return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(name)),
           static_cast<size_t>(ASN1_STRING_length(name))};
+}
+
+std::string CallerNameOf(const X509* certificate) {
+  if (std::string name = CommonNameOf(certificate); !name.empty()) return name;
+  const ASN1_INTEGER* const serial = X509_get0_serialNumber(certificate);
+  const absl::string_view bytes(reinterpret_cast<const char*>(ASN1_STRING_get0_data(serial)),
+                                static_cast<size_t>(ASN1_STRING_length(serial)));
+  return kSerialNamePrefix + absl::AsciiStrToUpper(absl::BytesToHexString(bytes));
 }
 
 std::vector<std::string> UrisOf(const X509* certificate) {

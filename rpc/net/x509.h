@@ -29,6 +29,10 @@ std::vector<X509Ptr> ParseCertificates(absl::string_view pem);
 absl::StatusOr<std::vector<CrlPtr>> ParseCrls(absl::string_view pem);
 std::string ToPem(const X509* certificate);
 
+// The common name, or else the serial number as `openssl x509 -serial` prints it: "serial=0A1B".
+inline constexpr char kSerialNamePrefix[] = "serial=";
+std::string CallerNameOf(const X509* certificate);
+
 std::string CommonNameOf(const X509* certificate);         // empty if there is none
 std::vector<std::string> UrisOf(const X509* certificate);  // subject alternative names
 absl::Time NotBefore(const X509* certificate);

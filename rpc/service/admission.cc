@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "rpc/net/x509.h"
 #include "rpc/server/call_context.h"
 #include "rpc/status/error_status.h"
 
@@ -47,8 +48,11 @@ grpc::Status Admission::Admit(CallContext& call) {
   call.node = caller->node;
   call.tenant_owner = std::move(caller->owner);
   if (call.place.is_taken()) return grpc::Status::OK;
+  // Hosts that share a certificate without a common name do not share a limit.
+  const bool is_nameless =
+      caller->name.empty() || absl::StartsWith(caller->name, kSerialNamePrefix);
   const absl::string_view client =
-      caller->name.empty() ? absl::string_view(call.origin().host) : caller->name;
+      is_nameless ? absl::string_view(call.origin().host) : caller->name;
   const auto cost = call.origin().continues_stream ? ClientLimits::Cost::kContinuation
                                                    : ClientLimits::Cost::kNewCall;
   ClientLimits& limits = absl::StartsWith(call.head().path(), "/grpc.") ? probe_limits_ : limits_;

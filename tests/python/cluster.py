@@ -58,7 +58,7 @@ class ClusterTest(unittest.TestCase):
         self.client = self.connect(**credentials)
         eventually(lambda: self.client.get_feature_level() >= 4)
 
-    def start_with_tls(self):
+    def start_with_tls(self, *flags):
         """Starts one replica that accepts TOKENS. `self.client` has an operator's certificate."""
         self.files = files = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.ca = files / "replica-ca.pem"
@@ -67,7 +67,7 @@ class ClusterTest(unittest.TestCase):
         (files / "tokens").write_text("".join(f"{hashlib.sha256(token.encode()).hexdigest()} {role} {token[0]}\n"
                                               for role, token in TOKENS.items()))
         self.start(1, "--tls=only", f"--tls-ca={files}/all.pem", f"--tls-peer-ca={self.ca}", f"--tokens={files}/tokens",
-                   f"--tls-cert={files}/replica.pem", f"--tls-key={files}/replica.key",
+                   f"--tls-cert={files}/replica.pem", f"--tls-key={files}/replica.key", *flags,
                    tls_ca=self.ca, tls_cert=files / "client.pem", tls_key=files / "client.key")
 
     def connect(self, first=None, **options):

@@ -1,6 +1,8 @@
 """TLS, client certificates and tokens against a real replica."""
 import os
 import subprocess
+import tempfile
+from pathlib import Path
 from unittest import mock
 
 from blixard import Client, errors
@@ -74,3 +76,15 @@ class SecurityTest(ClusterTest):
             return "handshake" in str(raised.exception).lower()
 
         eventually(blames_the_handshake)  # on a busy machine, the deadline can cut off the last attempt
+
+
+class AuditedCallerTest(ClusterTest):
+    def test_certificate_without_a_common_name_is_named_by_its_serial_number(self):
+        log = Path(self.enterContext(tempfile.TemporaryDirectory()), "audit")
+        self.start_with_tls(f"--audit-log={log}")
+        subprocess.run("openssl req -x509 -key client.key -subj /O=example -set_serial 0x0A1B -out job.pem "
+                       "-CA client-ca.pem -CAkey client-ca.key -addext basicConstraints=CA:FALSE "
+                       "-addext subjectAltName=URI:blixard:operator".split(), cwd=self.files, check=True)
+        job = self.connect(tls_ca=self.ca, tls_cert=self.files / "job.pem", tls_key=self.files / "client.key")
+        job.set_pool(name="p")
+        self.assertIn('"caller":"serial=0A1B"', eventually(log.read_text))
