@@ -11,6 +11,7 @@ def use(client: Client) -> None:
     assert_type(client.drain_node(name="a").operation, v1.Operation)
     assert_type(next(client.list_vms(tenant=None)), v1.Vm)
     assert_type(next(client.watch(after_index=1)), v1.Change)
-    client.create_vm(title="a")  # type: ignore[call-arg]
-    client.create_vm(name=1)  # type: ignore[arg-type]
+    assert_type(client.patch_vm(next(client.list_vms()), cells=1), v1.VmPlacement)
+    client.create_vm(title="a")  # type: ignore[call-overload]
+    client.create_vm(name=1)  # type: ignore[call-overload]
     client.get_vm("a")  # type: ignore
