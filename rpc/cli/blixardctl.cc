@@ -77,6 +77,7 @@ int main(int argc, char** argv) {
   blixard::rpc::AddWatchCommand(app, context);
   blixard::rpc::AddConventions(app);
   app.parse_complete_callback([&] {
+    blixard::rpc::CheckFlagValues(app, {argv + 1, argv + argc});
     blixard::rpc::CheckOutputFormat(app, context);
     blixard::rpc::CompleteConnection(app, context);
   });

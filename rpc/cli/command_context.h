@@ -25,8 +25,9 @@ inline constexpr int kExitUsage = 2;        // wrong flags or input
 inline constexpr int kExitUnavailable = 3;  // no answer: outcome unknown, or nothing was done
 
 struct CommandContext {
-  std::string name;  // of the cluster, among those of contexts.h; empty: it has none
+  std::string name;  // of the context in effect; empty: none
   std::vector<std::string> endpoints;
+  std::string cluster_name;     // set with the connection; see cluster()
   std::string tenant;           // of the selected context or else of the credentials, if any
   std::string output = "text";  // or json
   double timeout_s = 30;
@@ -45,8 +46,8 @@ struct CommandContext {
     precondition = std::move(seen);
   }
 
-  // What people call the cluster.
-  std::string cluster() const { return name.empty() ? absl::StrJoin(endpoints, ",") : name; }
+  // The context's name if the command uses its endpoints, and otherwise the endpoints in use.
+  const std::string& cluster() const { return cluster_name; }
 
   bool json() const { return output == "json"; }
   absl::StatusOr<std::unique_ptr<PlacementClient>> Connect() const;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,7 +11,9 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "rpc/cli/contexts.h"
+#include "rpc/cli/text_output.h"
 #include "rpc/client/vm_name.h"
 
 namespace blixard::rpc {
@@ -107,6 +110,7 @@ bool IsOverruled(const CLI::App& app, const CommandContext& context) {
 }
 
 absl::Status AddContext(CLI::App& app, CommandContext& context) {
+  context.cluster_name = absl::StrJoin(context.endpoints, ",");
   if (IsOverruled(app, context)) {
     context.name.clear();
     return absl::OkStatus();
@@ -119,6 +123,8 @@ absl::Status AddContext(CLI::App& app, CommandContext& context) {
   };
   add(kEndpoints, context.endpoints,
       std::vector<std::string>(chosen->endpoints().begin(), chosen->endpoints().end()));
+  if (std::ranges::equal(context.endpoints, chosen->endpoints()))
+    context.cluster_name = context.name;
   add(kTlsCa, context.tls.authority, chosen->tls_ca());
   add(kTlsCert, context.tls.certificate, chosen->tls_cert());
   add(kTlsKey, context.tls.key, chosen->tls_key());
@@ -153,6 +159,16 @@ void AddConnectionFlags(CLI::App& app, CommandContext& context) {
          kTokenFile, context.tls.token,
          "File with a bearer token, an alternative to a client certificate; requires --tls-ca")
       ->envname("BLIXARD_TOKEN_FILE");
+}
+
+void WarnOfOverrides(const CLI::App& app, const std::string& current_context) {
+  for (const CLI::Option* const option : app.get_options()) {
+    const char* const value = std::getenv(option->get_envname().c_str());
+    if (value == nullptr || *value == '\0') continue;
+    if (option->check_name(kContext) && value == current_context) continue;
+    PrintWarning(absl::StrCat(option->get_envname(), "=", value,
+                              " overrides the current context; unset it, or pass --context"));
+  }
 }
 
 void CompleteConnection(CLI::App& app, CommandContext& context) {

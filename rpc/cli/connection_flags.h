@@ -5,6 +5,7 @@
 #define BLIXARD_RPC_CLI_CONNECTION_FLAGS_H_
 
 #include <CLI/CLI.hpp>
+#include <string>
 
 #include "rpc/cli/command_context.h"
 
@@ -19,6 +20,9 @@ void AddConnectionFlags(CLI::App& app, CommandContext& context);
 // nothing names. With credentials but no tenant, it asks the cluster for the caller's tenant. If
 // the cluster is unreachable, it reports that and throws CLI::RuntimeError with the exit code.
 void CompleteConnection(CLI::App& app, CommandContext& context);
+
+// Names each environment variable that a command without flags prefers to the current context.
+void WarnOfOverrides(const CLI::App& app, const std::string& current_context);
 
 }  // namespace blixard::rpc
 

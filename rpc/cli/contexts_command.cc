@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
+#include "rpc/cli/connection_flags.h"
 #include "rpc/cli/contexts.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/name_flag.h"
@@ -134,6 +135,10 @@ void AddContextCommand(CLI::App& app, CommandContext& context) {
   CLI::App* const group =
       app.add_subcommand("context", "Manage contexts: named connection settings");
   group->require_subcommand(1);
+  group->callback([&app] {  // after the subcommand, which may have changed the current context
+    if (const auto all = ReadContexts(ContextsPath()); all.ok())
+      WarnOfOverrides(app, all->in_use());
+  });
   group->footer(
       "Examples:\n"
       "  blixardctl context add lab --endpoints 10.0.0.1:7000,10.0.0.2:7000,10.0.0.3:7000\n"

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/completion.h"
+#include "rpc/cli/text_output.h"
 #include "rpc/cli/usage_error.h"
 
 namespace blixard::rpc {
@@ -70,6 +71,15 @@ void CheckBooleanFlags(CLI::App& command) {
     CheckBooleanFlags(*child);
 }
 
+// The flag of `command` or of its parents that `word` names, with or without "=VALUE".
+const CLI::Option* FindNamedFlag(const CLI::App* command, const std::string& word) {
+  for (; command != nullptr && word.starts_with('-'); command = command->get_parent()) {
+    if (const auto* flag = command->get_option_no_throw(word.substr(0, word.find('='))))
+      return flag;
+  }
+  return nullptr;
+}
+
 void PrintHelp(const CLI::App& app, const std::vector<std::string>& words) {
   const CLI::App* command = &app;
   std::string parents;
@@ -102,6 +112,24 @@ void AddConventions(CLI::App& app) {
   app.add_subcommand("version", "Print the version")
       ->footer("Example:\n  blixardctl version")
       ->callback([&app] { std::cout << app.version() << "\n"; });
+}
+
+void CheckFlagValues(const CLI::App& app, const std::vector<std::string>& words) {
+  const CLI::App* const command = FindChosen(app).command;
+  for (size_t i = 0; i + 1 < words.size() && words[i] != "--"; ++i) {
+    const CLI::Option* const flag = FindNamedFlag(command, words[i]);
+    // CLI11 also gives the next word to a bare "--flag=".
+    const bool has_value = words[i].find('=') < words[i].size() - 1;
+    if (flag == nullptr || flag->get_items_expected_min() == 0 || has_value) continue;
+    const std::string name = flag->get_name();
+    const std::string& value = words[++i];
+    if (value.empty()) PrintWarning(name + " has an empty value; check for an unset variable");
+    if (FindNamedFlag(command, value) != nullptr) {
+      throw CLI::ValidationError(
+          EscapeText(absl::StrCat(name, " needs a value, but is followed by the flag ", value,
+                                  "; if that is the value, write ", name, "=", value)));
+    }
+  }
 }
 
 void CheckOutputFormat(const CLI::App& app, const CommandContext& context) {

@@ -3,6 +3,8 @@
 #define BLIXARD_RPC_CLI_CONVENTIONS_H_
 
 #include <CLI/CLI.hpp>
+#include <string>
+#include <vector>
 
 #include "rpc/cli/command_context.h"
 
@@ -11,6 +13,10 @@ namespace blixard::rpc {
 // Adds the commands help, version and completion, and the aliases, and hides the replaced commands.
 // Call it after all others.
 void AddConventions(CLI::App& app);
+
+// Catches unset shell variables in `words`, the arguments that `app` has parsed. Warns of an empty
+// value, and throws CLI::ValidationError if a flag has taken the next flag for its value.
+void CheckFlagValues(const CLI::App& app, const std::vector<std::string>& words);
 
 // Throws CLI::ValidationError if the parsed command cannot print the chosen output format.
 void CheckOutputFormat(const CLI::App& app, const CommandContext& context);

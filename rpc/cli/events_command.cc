@@ -33,22 +33,42 @@ struct EventFlags {
   ReadFlags reads;
 };
 
-// Returns Unix time in milliseconds, at least 1. A duration counts back from now.
-std::optional<int64_t> ParseEventTime(const std::string& text) {
-  absl::Time time;
-  if (absl::Duration ago; absl::ParseDuration(text, &ago) && ago >= absl::ZeroDuration()) {
-    time = absl::Now() - ago;
-  } else if (!absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) {
-    return std::nullopt;
+// As absl::ParseDuration, with days in front: "2d" or "1d12h".
+std::optional<absl::Duration> ParseEventAge(std::string text) {
+  absl::Duration days;
+  if (const size_t unit = text.find('d'); unit != std::string::npos) {
+    if (text.find_first_not_of("0123456789.") != unit ||
+        !absl::ParseDuration(text.substr(0, unit) + "h", &days))
+      return std::nullopt;
+    text.replace(0, unit + 1, "0s");
   }
-  return std::max<int64_t>(absl::ToUnixMillis(time), 1);
+  absl::Duration rest;
+  if (!absl::ParseDuration(text, &rest) || rest < absl::ZeroDuration()) return std::nullopt;
+  return 24 * days + rest;
+}
+
+// Returns Unix time in milliseconds, at least 1. A duration counts back from now. The default zone
+// is UTC, as in the output.
+std::optional<int64_t> ParseEventTime(const std::string& text) {
+  const auto millis = [](absl::Time time) {
+    return std::max<int64_t>(absl::ToUnixMillis(time), 1);
+  };
+  if (const auto age = ParseEventAge(text)) return millis(absl::Now() - *age);
+  for (const char* const clock : {"", "%ET%H:%M", "%ET%H:%M:%E*S", " %H:%M", " %H:%M:%E*S"}) {
+    for (const char* const zone : {"", "%Ez"}) {
+      absl::Time time;
+      if (absl::ParseTime(absl::StrCat("%E4Y-%m-%d", clock, zone), text, &time, nullptr))
+        return millis(time);
+    }
+  }
+  return std::nullopt;
 }
 
 std::string CheckEventTime(const std::string& text) {
-  return ParseEventTime(text)
-             ? ""
-             : "want a duration such as 90m or a time such as 2026-03-01T08:00:00Z, got " +
-                   EscapeText(text);
+  return ParseEventTime(text) ? ""
+                              : "want a duration such as 90m or 2d, a date, or a time such as "
+                                "2026-03-01T08:00:00Z, got " +
+                                    EscapeText(text);
 }
 
 std::string FormatEventTime(const v1::Event& event) {
@@ -122,9 +142,9 @@ void AddEventsCommand(CLI::App& app, CommandContext& context) {
           "List only the events of this tenant's VMs. Default: the context's tenant, or all")
       ->check(CheckName);
   command
-      .add_option(
-          "--since", flags->since,
-          "Omit events before this time, e.g. 2026-03-01T08:00:00Z, or 90m for 90 minutes ago")
+      .add_option("--since", flags->since,
+                  "Omit events before this time, e.g. 2026-03-01 or 2026-03-01T08:00 (UTC unless "
+                  "it has a zone), or older than e.g. 90m or 2d")
       ->check(CheckEventTime);
   command
       .add_option("--until", flags->until,

@@ -38,8 +38,7 @@ class PlacementPagesTest(PageTest):
         self.open("blixardctl.md")
         self.add_nodes("--taint owner=db", a=16, b=16)
         self.shell("blixardctl vm create web-1 --vcpu 2 --memory 4 --tolerate owner")
-        self.follow(until="node set")
-        del self.environment["BLIXARD_ENDPOINTS"]  # the context takes over
+        del self.environment["BLIXARD_ENDPOINTS"]  # it would override the context
         self.follow()
 
     def test_queue(self) -> None:
