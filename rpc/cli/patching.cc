@@ -40,6 +40,14 @@ void AddIdFlag(CLI::App& command, CommandContext& context) {
       ->check(CheckAboveZero);
 }
 
+absl::Status CheckIfFlags(const v1::Precondition& stated, const v1::Precondition& read) {
+  if (stated.id() != 0 && stated.id() != read.id())
+    return absl::AbortedError(absl::StrCat("--if-id does not match the current ID ", read.id()));
+  if (stated.version() != 0 && stated.version() != read.version())
+    return absl::AbortedError("--if-version does not match the current version");
+  return absl::OkStatus();
+}
+
 void RemoveDefaultsFromHelp(CLI::App& command) {
   for (CLI::Option* const option : command.get_options()) {
     const std::string help = option->get_description();

@@ -21,6 +21,9 @@ namespace blixard::rpc {
 void AddVersionFlag(CLI::App& command, CommandContext& context);
 void AddIdFlag(CLI::App& command, CommandContext& context);
 
+// For a dry run that sends no write: kAborted unless those flags match the object as it was `read`.
+absl::Status CheckIfFlags(const v1::Precondition& stated, const v1::Precondition& read);
+
 // Removes "Default: ..." from the help of the flags added so far. A `set` command shares its flags
 // with the command that creates the object, but has no defaults.
 void RemoveDefaultsFromHelp(CLI::App& command);

@@ -167,7 +167,7 @@ class TargetRunner {
     if (!found.ok()) return found.status();
     object.is_pending = found->vm().status().observed() == v1::VM_STATE_PENDING;
     // Without a prompt, names keep their order, in which an earlier step may place a pending VM.
-    if (!object.is_pending || Prompts()) object.seen = PreconditionOf(found->vm());
+    if (!object.is_pending || Prompts() || only_lists_) object.seen = PreconditionOf(found->vm());
     object.seen.set_id(found->vm().vm_id());
     return absl::OkStatus();
   }
@@ -230,7 +230,7 @@ class TargetRunner {
   }
 
   absl::Status DryRun(const std::vector<TargetObject>& objects) {
-    if (!targets_.check) return PrintDryRun(context_, verb(), DisplayNames(objects));
+    stated_ = context_.precondition;
     // The real command changes the other objects despite a refusal.
     absl::Status checked = objects.size() == 1 ? RunStep(objects.front()) : RunSteps(objects);
     if (!accepted_.empty()) checked.Update(PrintDryRun(context_, verb(), DisplayNames(accepted_)));
@@ -259,7 +259,8 @@ class TargetRunner {
     *targets_.name = object.name;
     if (has_tenants()) *targets_.tenant = object.tenant;
     if (!only_lists_) return step_();
-    absl::Status checked = targets_.check();
+    absl::Status checked = CheckIfFlags(stated_, object.seen);
+    if (checked.ok() && targets_.check) checked = targets_.check();
     if (checked.ok()) accepted_.push_back(object);
     return checked;
   }
@@ -290,13 +291,19 @@ class TargetRunner {
   std::vector<std::string> words_;
   std::vector<std::string> selectors_;
   bool only_lists_ = false;
+  v1::Precondition stated_;             // by the flags of a dry run
   std::vector<TargetObject> accepted_;  // by the check of a dry run
 };
 
 }  // namespace
 
+void WarnOfPartialDryRun(const std::string& verb) {
+  PrintWarning(absl::StrCat("this dry run cannot predict whether the cluster accepts ", verb));
+}
+
 absl::Status PrintDryRun(const CommandContext& context, const std::string& verb,
                          const std::vector<std::string>& names) {
+  WarnOfPartialDryRun(verb);
   v1::SelectedObjects selected;
   for (const std::string& name : names) selected.add_names(name);
   return PrintResponse<v1::SelectedObjects>(context, selected, [&](const auto&) {

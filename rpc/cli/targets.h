@@ -31,7 +31,10 @@ struct Targets {
   std::function<absl::Status()> check{};  // if set, --dry-run runs it in place of the step
 };
 
-// Prints the objects that the command `verb`, e.g. "vm set", would change.
+// For a command, e.g. "vm set", with writes that the cluster cannot try without making them.
+void WarnOfPartialDryRun(const std::string& verb);
+
+// Prints that warning, and the objects that the command would change.
 absl::Status PrintDryRun(const CommandContext& context, const std::string& verb,
                          const std::vector<std::string>& names);
 

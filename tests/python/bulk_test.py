@@ -60,7 +60,8 @@ class BulkTest(ClusterTest):
     def test_names_are_accepted_as_they_are_printed(self):
         self.ctl("vm set --label seen=yes " + " ".join(self.names("vm list")))
         self.assertEqual(len(self.names("vm list -l seen=yes")), 4)
-        self.assertEqual(self.ctl("vm delete d default/d --dry-run"), "dry run: vm delete d\n")
+        self.assertEqual(self.ctl("vm delete d default/d --dry-run").splitlines(), [
+            "warning: this dry run cannot predict whether the cluster accepts vm delete", "dry run: vm delete d"])
         self.ctl("vm get blue/w1 --tenant red", "contradicts", code=2)
 
     def test_one_mistyped_name_changes_nothing(self):

@@ -147,6 +147,7 @@ absl::Status JoinVm(const v1::Vm& vm, const std::string& pool, const CommandCont
 absl::Status JoinPool(const PoolFlags& flags, const CommandContext& context) {
   const auto vms = FindJoiningVms(flags, context);
   if (!vms.ok()) return vms.status();
+  if (flags.run.dry_run && !vms->empty()) WarnOfPartialDryRun("pool join");
   v1::PoolJoinReport report;
   for (const v1::Vm& vm : *vms) {
     const absl::Status joined =

@@ -19,6 +19,7 @@
 #include "rpc/cli/size_flag.h"
 #include "rpc/cli/targets.h"
 #include "rpc/cli/tenant/tenant_show.h"
+#include "rpc/client/preconditions.h"
 #include "rpc/parsing/amount.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/proto/placement.pb.h"
@@ -87,7 +88,14 @@ absl::Status SetTenant(const QuotaFlags& flags, const CommandContext& context) {
   }
   if (!has_quota && writes.empty()) return NothingToChangeError();
   if (flags.dry_run) {
-    const absl::Status checked = writes.Check();
+    absl::Status checked = writes.Check();
+    if (checked.ok() && context.precondition.version() != 0) {
+      v1::GetTenantRequest request;
+      request.set_tenant(flags.name);
+      const auto found = context.Ask(request);
+      if (!found.ok()) return found.status();
+      checked = CheckIfFlags(context.precondition, PreconditionOf(found->tenant()));
+    }
     return checked.ok() ? PrintDryRun(context, "tenant set", {flags.name}) : checked;
   }
   // Only a patch can check the tenant's version, even if it changes nothing.
