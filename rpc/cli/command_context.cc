@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "rpc/cli/storage/kept_disks.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/client/handshake_probe.h"
 #include "rpc/client/level_error.h"
@@ -60,6 +61,7 @@ void CommandContext::Fail(const absl::Status& status, const char* advice) {
       exit_code = kExitRefused;
       break;
     default:
+      AdviseOnKeptDisks(*this, status.message());
       exit_code = kExitRefused;
   }
 }

@@ -22,7 +22,9 @@
 #include "rpc/cli/cluster/problems_command.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/json.h"
+#include "rpc/cli/placement_words.h"
 #include "rpc/cli/progress.h"
+#include "rpc/cli/text_output.h"
 #include "rpc/inventory/cluster_view.h"
 #include "rpc/inventory/executor.h"
 #include "rpc/inventory/plan/node_plan.h"
@@ -32,6 +34,7 @@
 #include "rpc/inventory/sources/inventory.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/status/valid_text.h"
+#include "scheduler/core/resources.h"
 
 namespace blixard::rpc {
 namespace {
@@ -60,6 +63,24 @@ absl::StatusOr<inventory::Inventory> Read(const ImportFlags& flags) {
   return inventory::ReadInventory(*std::move(file), options);
 }
 
+// A patch has no dry run, so this asks about a new VM with a disk of that size. Any answer but a
+// full pool predicts nothing.
+absl::Status AskPoolForRoom(const CommandContext& context, const std::string& pool, int64_t gib) {
+  v1::ExplainVmRequest query;
+  query.mutable_vm()->mutable_needs()->add_tolerations()->set_any_value(true);  // of every taint
+  query.mutable_vm()->mutable_needs()->set_storage_pool(pool);
+  v1::Resources& size = *query.mutable_vm()->mutable_resources();
+  size.set_vcpu_milli(1);
+  size.set_memory_mib(1);
+  size.set_disk_gib(static_cast<uint32_t>(std::min<int64_t>(gib, scheduler::kMaxAmount)));
+  const auto answer = context.Ask(query);
+  if (!answer.ok() || std::ranges::count(answer->others().reasons(), v1::REASON_POOL_CAPACITY,
+                                         &v1::NodesByReason::reason) == 0)
+    return absl::OkStatus();
+  return absl::ResourceExhaustedError("the VM does not fit: " +
+                                      Words(v1::REASON_POOL_CAPACITY, pool));
+}
+
 absl::Status Import(const ImportFlags& flags, const CommandContext& context) {
   absl::StatusOr<inventory::Inventory> items = Read(flags);
   if (!items.ok()) return items.status();
@@ -67,17 +88,26 @@ absl::Status Import(const ImportFlags& flags, const CommandContext& context) {
   if (!client.ok()) return client.status();
   const auto cluster = inventory::FetchClusterView(**client, flags.read.kind);
   if (!cluster.ok()) return cluster.status();
+  inventory::VmImportOptions vms = flags.vms;
+  if (flags.dry_run) vms.check_pool = std::bind_front(AskPoolForRoom, std::cref(context));
   const absl::StatusOr<inventory::Plan> plan =
       flags.read.kind == ItemKind::kNode
           ? inventory::PlanNodes(*std::move(items), *cluster, flags.overcommit)
-          : inventory::PlanVms(*std::move(items), *cluster, flags.vms);
+          : inventory::PlanVms(*std::move(items), *cluster, vms);
   if (!plan.ok()) return plan.status();
+  PrintCautions(plan->cautions, flags.verbose);
+  const auto is_estimate = [&](const inventory::Change& change) {
+    return !change.resizes.empty() ||
+           (change.stage == inventory::Stage::kPlace && plan->changes.size() > 1);
+  };
+  if (flags.dry_run && std::ranges::any_of(plan->changes, is_estimate))
+    PrintWarning("this dry run cannot predict for certain whether resized or unplaced VMs fit");
   if (!flags.dry_run) {
     if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
   }
 
   Progress progress("importing", Progress::IsTerminal());
-  inventory::ExecuteOptions options = {.dry_run = flags.dry_run};
+  inventory::ExecuteOptions options = {.dry_run = flags.dry_run, .describe_no_fit = DescribeNoFit};
   if (Progress::IsTerminal() && !flags.dry_run) {
     options.on_progress = [&](size_t done, size_t total) {
       progress.Show(done, total);

@@ -24,13 +24,18 @@ namespace {
 constexpr size_t kMaxWorkers = 64;
 constexpr size_t kChangesPerWorker = 100;
 
+bool IsRefusedSize(const absl::Status& status) {
+  return absl::IsResourceExhausted(status) || absl::IsFailedPrecondition(status) ||
+         absl::IsInvalidArgument(status);
+}
+
 class Executor {
  public:
   Executor(const Plan& plan, PlacementClient& client, const ExecuteOptions& options)
       : plan_(plan), client_(client), options_(options), results_(plan.changes.size()) {}
 
   // Returns one status per change.
-  std::vector<absl::Status> Run() && {
+  std::vector<absl::Status> Run() {
     std::map<Stage, std::vector<size_t>> stages;
     for (size_t i = 0; i < plan_.changes.size(); ++i) stages[plan_.changes[i].stage].push_back(i);
     for (const auto& [stage, changes] : stages) {
@@ -39,6 +44,9 @@ class Executor {
     }
     return std::move(results_);
   }
+
+  // The changes that have failed only in a resize, and have other requests.
+  size_t partly_applied() const { return partly_applied_; }
 
  private:
   void RunStage(const std::vector<size_t>& changes, size_t calls) {
@@ -51,18 +59,27 @@ class Executor {
 
   absl::Status Apply(size_t position) {
     const Change& change = plan_.changes[position];
-    // The plan has checked everything else, but only the scheduler knows whether a VM fits
-    // somewhere.
-    if (options_.dry_run && change.stage != Stage::kPlace) return absl::OkStatus();
     if (is_unreachable_) return NotSentError();
-    for (const Request& request :
-         options_.requests_of ? options_.requests_of(position) : change.requests) {
+    const std::vector<Request> requests =
+        options_.requests_of ? options_.requests_of(position) : change.requests;
+    std::vector<absl::Status> refusals;
+    for (size_t i = 0; i < requests.size(); ++i) {
+      const bool is_resize = change.resizes.contains(i);
+      const absl::Status expected = is_resize ? change.resizes.at(i) : absl::OkStatus();
+      // Of an import's requests, a dry run sends only those for which the scheduler chooses a node.
       absl::Status status =
-          std::visit([this](const auto& message) { return Send(message); }, request);
+          options_.dry_run && change.stage != Stage::kPlace
+              ? expected
+              : std::visit([this](const auto& message) { return Send(message); }, requests[i]);
+      if (status.ok()) continue;
       if (IsUnreachable(status)) is_unreachable_ = true;
-      if (!status.ok()) return status;
+      if (!is_resize || !IsRefusedSize(status)) return status;
+      refusals.push_back(expected.ok() ? status : expected);  // the plan's words have the amounts
     }
-    return absl::OkStatus();
+    if (refusals.empty()) return absl::OkStatus();
+    if (refusals.size() == requests.size()) return refusals[0];
+    ++partly_applied_;
+    return {refusals[0].code(), absl::StrCat(refusals[0].message(), "; its other changes apply")};
   }
 
   template <class Response>
@@ -93,6 +110,7 @@ class Executor {
   const ExecuteOptions& options_;
   std::vector<absl::Status> results_;  // each written by one worker
   std::atomic<bool> is_unreachable_ = false;
+  std::atomic<size_t> partly_applied_ = 0;
   std::mutex progress_mutex_;
   size_t done_ = 0;  // guarded by progress_mutex_
 };
@@ -100,8 +118,10 @@ class Executor {
 }  // namespace
 
 v1::ImportReport Execute(const Plan& plan, PlacementClient& client, const ExecuteOptions& options) {
-  const std::vector<absl::Status> results = SendChanges(plan, client, options);
+  Executor executor(plan, client, options);
+  const std::vector<absl::Status> results = executor.Run();
   v1::ImportReport report;
+  report.set_updated(static_cast<double>(executor.partly_applied()));
   report.set_unchanged(static_cast<double>(plan.unchanged));
   report.set_left_out(static_cast<double>(plan.skipped));
   for (const std::string& failure : plan.failures) report.add_troubles(ValidText(failure));

@@ -25,7 +25,7 @@ struct ExecuteOptions {
 };
 
 // A failed change does not stop the others, unless the cluster has stopped responding. The counts
-// in the report cover only changes that succeeded.
+// in the report cover only changes that succeeded, at least apart from a new size.
 v1::ImportReport Execute(const Plan& plan, PlacementClient& client, const ExecuteOptions& options);
 
 // The two halves of Execute. There is one result per change.

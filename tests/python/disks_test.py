@@ -46,6 +46,41 @@ class DisksTest(ClusterTest):
         (self.files / role).write_text(TOKENS[role])
         return self.connect(tls_ca=self.ca, token_file=self.files / role)
 
+    def test_refusal_names_the_kept_disks_that_cause_it(self) -> None:
+        self.start(1)
+        self.add_host()
+        for diskless in "b", "c":  # theirs is the most common reason
+            self.client.register_node(name=diskless, capacity=LARGE, traits={"labels": {"edge": ""}})
+        self.ctl("pool set san --capacity 10 --default-storage --nodes '!edge'")
+        self.ctl("vm create v --vcpu 1 --memory 1 --disk 7 --template t --keep-disks")
+        self.follow()
+        self.ctl("vm set v --memory 2", "only at its next start")
+        self.assertNotIn("warning", self.ctl("vm set v --label x=y"))
+        self.ctl("vm delete v")
+        self.follow()
+        [disks] = eventually(lambda: list(self.client.list_disks(states=["KEPT"])))
+        create = "vm create w --vcpu 1 --memory 1 --disk 7"
+        self.assertNotIn("kept", self.ctl("vm create w --vcpu 999 --memory 1", code=1))
+        for _ in "the pool is full", "the quota is":
+            for command in create, f"{create} --template t", f"{create} --dry-run", "apply -f -":
+                self.ctl(command, "v (ID 1, 7 GiB)", "disk forget", code=1,
+                         stdin="vms: [{name: w, vcpu: 1, memory: 1, disk: 7}]")
+            self.ctl("pool set san --capacity 100")
+            self.ctl("tenant set default --disk 10")
+        self.client.forget_disks(disks)
+        self.ctl(create)
+
+    def test_operator_can_deny_forgetting_to_tenants(self) -> None:
+        self.start_with_tls("--no-tenant-disk-forget")
+        self.add_host(grpc.ssl_channel_credentials(
+            *((self.files / name).read_bytes() for name in ("replica-ca.pem", "client.key", "client.pem"))))
+        first, second = self.keep("shop"), self.keep("shop")
+        tenant = self.connect_as("tenant:shop")
+        self.assertRaisesRegex(errors.PermissionDeniedError, "role operator", tenant.forget_disks, vm_id=first)
+        tenant.release_disks(vm_id=second)
+        self.client.forget_disks(tenant="shop", vm_id=first)
+        self.assertFalse(list(self.client.list_disks(states=["KEPT"])))
+
     def test_kept_disks_are_shown_until_they_are_forgotten(self) -> None:
         self.start(1)
         self.add_host()

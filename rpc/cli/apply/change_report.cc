@@ -12,7 +12,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "rpc/cli/json.h"
+#include "rpc/cli/storage/kept_disks.h"
 #include "rpc/cli/text_output.h"
+#include "rpc/inventory/executor.h"
 
 namespace blixard::rpc {
 namespace {
@@ -29,9 +31,8 @@ void PrintChanges(const v1::ImportReport& report) {
   }
 }
 
-void PrintReportText(const v1::ImportReport& report, const ReportStyle& style) {
+void PrintReportWarnings(const v1::ImportReport& report, const ReportStyle& style) {
   constexpr int kMaxSubjects = 10;
-  if (style.lists_changes) PrintChanges(report);
   for (const v1::ImportReport::Warning& warning : report.warnings()) {
     const auto& subjects = warning.subjects();
     const int hidden = style.verbose ? 0 : std::max(subjects.size() - kMaxSubjects, 0);
@@ -41,6 +42,11 @@ void PrintReportText(const v1::ImportReport& report, const ReportStyle& style) {
                      absl::StrJoin(subjects.begin(), subjects.end() - hidden, ", ")))
               << (hidden > 0 ? absl::StrCat(" and ", hidden, " more (see --verbose)\n") : "\n");
   }
+}
+
+void PrintReportText(const v1::ImportReport& report, const ReportStyle& style) {
+  if (style.lists_changes) PrintChanges(report);
+  PrintReportWarnings(report, style);
   if (style.summary != nullptr) return PrintLine(style.summary);
   std::cout << fmt::format("{}{} created, {} updated, {} unchanged",
                            style.dry_run ? "dry run: " : "", report.created(), report.updated(),
@@ -54,6 +60,12 @@ void PrintReportText(const v1::ImportReport& report, const ReportStyle& style) {
 
 }  // namespace
 
+void PrintCautions(const inventory::Warnings& cautions, bool verbose) {
+  v1::ImportReport report;
+  inventory::AddToReport(cautions, report);
+  PrintReportWarnings(report, {.verbose = verbose});
+}
+
 absl::Status PrintChangeReport(const v1::ImportReport& report, const ReportStyle& style,
                                const CommandContext& context,
                                absl::Span<const std::string> details) {
@@ -64,6 +76,7 @@ absl::Status PrintChangeReport(const v1::ImportReport& report, const ReportStyle
   }
   if (report.troubles().empty()) return absl::OkStatus();
   for (const std::string& trouble : report.troubles()) std::cerr << EscapeText(trouble) << "\n";
+  AdviseOnKeptDisks(context, absl::StrJoin(report.troubles(), "\n"));
   return absl::FailedPreconditionError(
       absl::StrCat(report.troubles_size(),
                    style.dry_run ? " would fail" : absl::StrCat(" failed; ", style.retry)));

@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "rpc/cli/command_context.h"
+#include "rpc/inventory/sources/warnings.h"
 #include "rpc/proto/output.pb.h"
 
 namespace blixard::rpc {
@@ -23,6 +24,9 @@ struct ReportStyle {
 absl::Status PrintChangeReport(const v1::ImportReport& report, const ReportStyle& style,
                                const CommandContext& context,
                                absl::Span<const std::string> details = {});
+
+// Prints to standard error, in every output format.
+void PrintCautions(const inventory::Warnings& cautions, bool verbose);
 
 }  // namespace blixard::rpc
 

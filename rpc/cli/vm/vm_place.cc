@@ -130,6 +130,8 @@ template <class Response, class Result>
 std::string Summarize(const Response& response, const Repeated<Result>& results) {
   std::string text = fmt::format("{} of {} VMs", CountPlaced(results), results.size());
   if (response.has_no_fit()) text += "; " + DescribeNoFit(response.no_fit());
+  if (std::ranges::count(results, v1::VM_OUTCOME_OVER_QUOTA, &Result::outcome) > 0)
+    text += "; " + Words(v1::VM_OUTCOME_OVER_QUOTA);
   if (!response.plugin_error().empty()) text += "; " + EscapeText(response.plugin_error());
   if (response.search_gave_up()) {
     text +=

@@ -51,12 +51,20 @@ struct VmSetFlags {
 };
 
 // The change has been made, so a failed read is no error.
-void WarnOfDiskSize(const VmFlags& flags, const CommandContext& context) {
+void WarnOfUnappliedSize(const VmFlags& flags, const CommandContext& context) {
   const auto found = FindVm(flags, context);
   if (!found.ok()) return;
-  const std::string warning = ExplainDiskResize(found->vm(), found->vm().resources().disk_gib());
-  if (!warning.empty())
-    PrintWarning(absl::StrCat("VM ", VmName(flags.tenant, flags.name), ": ", warning));
+  const v1::Vm& vm = found->vm();
+  const std::string name = VmName(flags.tenant, flags.name);
+  const std::string disk =
+      flags.resources.disk_gib ? ExplainDiskResize(vm, vm.resources().disk_gib()) : "";
+  if (!disk.empty()) PrintWarning(absl::StrCat("VM ", name, ": ", disk));
+  if ((disk.empty() || flags.resources.vcpu || flags.resources.memory_gib) &&
+      vm.status().observed() == v1::VM_STATE_RUNNING &&
+      !vm.status().options().template_name().empty())
+    PrintWarning(absl::StrCat(
+        "VM ", name,
+        ": its guest gets a new size only at its next start; see blixardctl vm restart"));
 }
 
 // Sends a v1::PatchVmRequest or v1::UpdateVmRequest, and notes the VM's placement in `report`.
@@ -71,7 +79,7 @@ absl::Status ChangeSpec(const Request& request, const VmFlags& flags, const Comm
     return absl::NotFoundError(absl::StrCat("cannot resize VM \"", name,
                                             "\" on its node: ", DescribeNoFit(response->no_fit())));
   }
-  if (flags.resources.disk_gib) WarnOfDiskSize(flags, context);
+  if (flags.resources.any()) WarnOfUnappliedSize(flags, context);
   *report->mutable_placement() = response->placement();
   return absl::OkStatus();
 }

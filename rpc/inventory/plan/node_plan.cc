@@ -41,6 +41,14 @@ class NodeMerge {
 
   const v1::Node& node() const { return node_; }
 
+  // After Run. An agent that does not know the disk's size leaves it to the operator.
+  bool changes_reported_hardware() const {
+    const v1::ResourcesPatch& size = patch_.capacity();
+    return node_.status().incarnation() != 0 &&
+           (size.has_vcpu_milli() || size.has_memory_mib() || !patch_.gpus().empty() ||
+            (size.has_disk_gib() && !patch_.has_disk_unknown()));
+  }
+
   Change Run(const v1::Overcommit& overcommit) {
     MergeCapacity();
     MergeOvercommit(overcommit);
@@ -287,6 +295,12 @@ Plan PlanNodes(Inventory inventory, const ClusterView& cluster, const v1::Overco
     if (match.duplicate_of) item.Fail("duplicate of " + inventory.items[*match.duplicate_of].where);
     NodeMerge merge(item, std::move(node), cluster.level);
     plan.Add(item, match, item.error.empty() ? merge.Run(overcommit) : Change());
+    if (item.error.empty() && merge.changes_reported_hardware()) {
+      plan.cautions.Add(
+          "the file replaces the hardware that an agent has reported; restart the agent to undo "
+          "that",
+          match.name);
+    }
     if (item.error.empty()) WarnIfOverfull(merge.node(), UsageOf(merge.node()), plan.warnings);
   }
   return plan;

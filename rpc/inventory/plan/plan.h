@@ -1,16 +1,17 @@
 // The requests that bring a cluster in line with an inventory. A dry run and a real run compute the
-// same plan, which already leaves out what the cluster would refuse. An import never removes
-// anything.
+// same requests. An import never removes anything.
 #ifndef BLIXARD_RPC_INVENTORY_PLAN_PLAN_H_
 #define BLIXARD_RPC_INVENTORY_PLAN_PLAN_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "rpc/inventory/plan/matching.h"
 #include "rpc/inventory/sources/item.h"
 #include "rpc/inventory/sources/warnings.h"
@@ -63,6 +64,9 @@ struct Change {
   Stage stage = Stage::kUpdate;
   std::string text{};               // e.g. "register a: 8 vCPU, 16 GiB memory, 100 GiB disk"
   std::vector<Request> requests{};  // sent in order, until one fails
+  // The positions of the requests that resize a VM, with the results that a dry run reports. A real
+  // run sends them regardless, and goes on if the cluster refuses the size.
+  std::map<size_t, absl::Status> resizes{};
 };
 
 struct Plan {
@@ -71,6 +75,7 @@ struct Plan {
   size_t skipped = 0;  // VMs that are not running
   std::vector<std::string> failures{};
   Warnings warnings{};
+  Warnings cautions{};  // for standard error, before any change
 
   // Records the item's error and warnings, and its change unless that has no requests.
   void Add(const Item& item, const Match& match, Change change);

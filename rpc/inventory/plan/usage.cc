@@ -35,6 +35,10 @@ Amounts AmountsOf(const v1::Vm& vm) {
   return amounts;
 }
 
+bool HasDiskOnNode(const v1::Vm& vm) {
+  return vm.needs().storage_pool().empty() || vm.status().disks().local();
+}
+
 Amounts AmountsOf(const v1::TenantAmounts& amounts, int64_t unset) {
   const auto get = [unset](bool is_set, uint64_t value) {
     return is_set ? static_cast<int64_t>(std::min<uint64_t>(value, kUnlimited)) : unset;
@@ -109,11 +113,12 @@ void Usage::Book(const v1::Vm& vm, int sign) {
     account->is_affected = true;
     for (size_t i = 0; i < amounts.size(); ++i) account->used[i] += sign * amounts[i];
   }
+  if (!HasDiskOnNode(vm)) nodes_[vm.node_name()].used[kDisk] -= sign * amounts[kDisk];
 }
 
 absl::Status Usage::CheckResize(const v1::Vm& from, const v1::Vm& to, const v1::Node& node) const {
   const Amounts before = AmountsOf(from);
-  const Amounts after = AmountsOf(to);
+  Amounts after = AmountsOf(to);
   const bool checks_all = cluster_.level < kPatchLevel;  // Later levels check only what grows.
   const auto excess = [&](Amounts used, const Amounts& limit) {
     for (size_t i = 0; i < used.size(); ++i)
@@ -125,6 +130,7 @@ absl::Status Usage::CheckResize(const v1::Vm& from, const v1::Vm& to, const v1::
     return absl::FailedPreconditionError(
         absl::StrCat("the new size exceeds the tenant's quota (", over, ")"));
   }
+  if (!HasDiskOnNode(to)) after[kDisk] = before[kDisk];
   std::string over =
       excess(nodes_.at(node.name()).used, Allocatable(node, node.traits().overcommit()));
   if (over.empty() && !checks_all)

@@ -39,8 +39,9 @@ class Usage {
   void Add(const v1::Vm& vm) { Book(vm, 1); }
   void Remove(const v1::Vm& vm) { Book(vm, -1); }
 
-  // Why the cluster would refuse to resize `from`, which has been added, to `to` on `node`. NUMA
-  // cells and shares of individual GPUs are not modeled.
+  // Why the cluster would refuse to resize `from`, which has been added, to `to` on `node`. Only
+  // the totals of nodes and tenants are modeled, so a real run must leave the decision to the
+  // cluster.
   absl::Status CheckResize(const v1::Vm& from, const v1::Vm& to, const v1::Node& node) const;
   // Adoption ignores capacity and quotas, but a node's totals must stay representable.
   absl::Status CheckAdoption(const v1::Vm& vm, const v1::Node& node) const;

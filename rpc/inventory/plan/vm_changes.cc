@@ -82,7 +82,11 @@ class VmUpdate {
     }
     *patch_.mutable_labels() = MergeVmLabels(item_, vm_);
     if (!patch_.labels().empty()) details_.push_back(DescribeLabels(patch_.labels()));
-    if (patch_.ByteSizeLong() > 0) SendPatch();
+    if (patch_.ByteSizeLong() > 0) SendPatch(patch_);
+    for (const auto& [patch, expected] : resizes_) {
+      change_.resizes[change_.requests.size()] = expected;
+      SendPatch(patch);
+    }
     RecordState();
     AddPreconditions(read, change_.requests);
     change_.text = absl::StrCat("update ", DisplayName(vm_), ": ", absl::StrJoin(details_, "; "));
@@ -130,18 +134,30 @@ class VmUpdate {
     change_.stage = Stage::kResize;
   }
 
-  bool TryResize(const v1::Vm& resized, std::string detail) {
-    absl::Status fits = context_.usage.CheckResize(vm_, resized, node_);
+  absl::Status PredictResize(const v1::Vm& resized) {
     if (!vm_.status().target().empty())
-      fits = absl::FailedPreconditionError("cannot resize a VM while it migrates");
-    if (!fits.ok()) {
-      item_.Fail(std::string(fits.message()));
-      return false;
-    }
-    Rebook([&] { vm_ = resized; });
+      return absl::FailedPreconditionError("cannot resize a VM while it migrates");
+    absl::Status fits = context_.usage.CheckResize(vm_, resized, node_);
+    const std::string& pool = vm_.needs().storage_pool();
+    if (!fits.ok() || pool.empty() || !context_.options.check_pool) return fits;
+    const auto disk_gib = [](const v1::Vm& vm) -> int64_t {
+      return std::max(vm.resources().disk_gib(), vm.status().disks().size_gib());
+    };
+    const int64_t growth = disk_gib(resized) - disk_gib(vm_);
+    int64_t& earlier = context_.pool_growth_gib[pool];
+    if (growth > 0 && earlier + growth > 0)
+      fits = context_.options.check_pool(pool, earlier + growth);
+    if (fits.ok()) earlier += growth;
+    return fits;
+  }
+
+  // Returns a patch of its own, so that its refusal leaves the other changes alone.
+  v1::PatchVmRequest& AddResize(const v1::Vm& resized, std::string detail) {
+    const absl::Status expected = PredictResize(resized);
+    if (expected.ok()) Rebook([&] { vm_ = resized; });
     details_.push_back(std::move(detail));
     change_.stage = Stage::kResize;
-    return true;
+    return resizes_.emplace_back(v1::PatchVmRequest(), expected).first;
   }
 
   void Resize() {
@@ -151,8 +167,8 @@ class VmUpdate {
     if (!patch) return;
     v1::Vm resized = vm_;
     *resized.mutable_resources() = size;
-    if (TryResize(resized, Describe(vm_.resources()) + " -> " + Describe(size)))
-      *patch_.mutable_resources() = *patch;
+    *AddResize(resized, Describe(vm_.resources()) + " -> " + Describe(size)).mutable_resources() =
+        *patch;
   }
 
   void AddGpus(const v1::VmNeeds& needs) {
@@ -163,7 +179,7 @@ class VmUpdate {
       return item_.Warn("dropped a change of GPUs, which needs feature level 3");
     v1::Vm resized = vm_;
     *resized.mutable_needs()->mutable_gpus() = needs.gpus();
-    if (TryResize(resized, absl::StrCat("GPUs ", count))) *patch_.mutable_gpus() = needs.gpus();
+    *AddResize(resized, absl::StrCat("GPUs ", count)).mutable_gpus() = needs.gpus();
   }
 
   // Constraints that the VM already has may be the operator's, so only missing kinds are filled in.
@@ -214,11 +230,11 @@ class VmUpdate {
     });
   }
 
-  void SendPatch() {
-    if (context_.level >= kPatchLevel) return Send(patch_);
+  void SendPatch(const v1::PatchVmRequest& patch) {
+    if (context_.level >= kPatchLevel) return Send(patch);
     v1::UpdateVmRequest request;
-    if (patch_.has_resources()) *request.mutable_resources() = vm_.resources();
-    if (!patch_.labels().empty()) *request.mutable_labels()->mutable_labels() = vm_.labels();
+    if (patch.has_resources()) *request.mutable_resources() = SizeOf(item_, vm_.resources());
+    if (!patch.labels().empty()) *request.mutable_labels()->mutable_labels() = vm_.labels();
     Send(request);
   }
 
@@ -245,6 +261,7 @@ class VmUpdate {
   const v1::Node& node_;
   VmContext& context_;
   v1::PatchVmRequest patch_;
+  std::vector<std::pair<v1::PatchVmRequest, absl::Status>> resizes_;
   std::vector<std::string> details_;
   Change change_;
 };
@@ -275,10 +292,12 @@ Change PlanNewVm(Item& item, v1::Vm vm, const v1::Node* node, VmContext& context
     absl::StrAppend(&text, "; group ", group);
   if (!MergeVmLabels(item, vm).empty()) absl::StrAppend(&text, "; ", DescribeLabels(vm.labels()));
   if (item.state != ItemState::kRunning) text += "; stopped";
+  Request request = CreationRequest(vm, item.state);
+  if (node != nullptr) vm.mutable_needs()->set_storage_pool(node->default_storage_pool());
   context.usage.Add(vm);
   return {.stage = node != nullptr ? Stage::kCreate : Stage::kPlace,
           .text = std::move(text),
-          .requests = {CreationRequest(vm, item.state)}};
+          .requests = {std::move(request)}};
 }
 
 Change PlanVmUpdate(Item& item, v1::Vm vm, const v1::Node* node, VmContext& context) {

@@ -3,6 +3,7 @@
 #define BLIXARD_RPC_INVENTORY_PLAN_VM_CHANGES_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "rpc/inventory/plan/group_planner.h"
@@ -22,13 +23,13 @@ struct VmContext {
   NodeFinder nodes;
   Usage usage;
   GroupPlanner groups;
+  std::map<std::string, int64_t> pool_growth_gib{};  // of the resizes planned so far
 };
 
 // `vm` has only a name and a tenant. `node` is null for a stopped VM that has none.
 Change PlanNewVm(Item& item, v1::Vm vm, const v1::Node* node, VmContext& context);
 
-// `node` is where the file has the VM; null leaves it where it is. If only the new size is refused,
-// the item fails but the other changes are still returned.
+// `node` is where the file has the VM; null leaves it where it is.
 Change PlanVmUpdate(Item& item, v1::Vm vm, const v1::Node* node, VmContext& context);
 
 // NAME, or TENANT/NAME outside the default tenant.

@@ -2,6 +2,8 @@
 #ifndef BLIXARD_RPC_INVENTORY_PLAN_VM_PLAN_H_
 #define BLIXARD_RPC_INVENTORY_PLAN_VM_PLAN_H_
 
+#include <cstdint>
+#include <functional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -16,6 +18,8 @@ struct VmImportOptions {
   bool keep_stopped = false;         // import stopped VMs, and record starts and stops
   bool record_migrations = false;    // otherwise a VM on another node is a failure
   bool any_cluster = false;          // ignore Item::boundaries
+  // If set, asks the cluster whether a storage pool would refuse this much more. For dry runs.
+  std::function<absl::Status(const std::string& pool, int64_t gib)> check_pool{};
 };
 
 // kFailedPrecondition if the cluster's feature level is too low for `options`; kInvalidArgument for

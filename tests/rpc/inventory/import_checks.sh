@@ -22,7 +22,8 @@ import() {
   dry=$(ctl "$3" import "${@:4}" --verbose --dry-run 2>&1; echo "${misplaced:+$misplaced$'\n'}exit code $?")
   report=$(ctl "$3" import "${@:4}" --verbose 2>&1; echo "exit code $?")
   reported "exit code $1" "$2"
-  expect 0 "" diff <(sed 's/^dry run: //; /^blixardctl:/d' <<<"$dry") <(sed '/^blixardctl:/d' <<<"$report")
+  expect 0 "" diff <(sed 's/^dry run: //; /^warning: this dry run cannot predict/d; /^blixardctl:/d' <<<"$dry") \
+    <(sed '/^blixardctl:/d' <<<"$report")
 }
 
 # reported TEXT...: the last import printed every TEXT.
