@@ -185,7 +185,11 @@ absl::Status KeepOwnerLabel(const LabelMap& before, LabelMap& after) {
     return absl::InvalidArgumentError(absl::StrCat(
         "--label: ", key, " is read-only; change the owner with blixardctl apply --take-over"));
   }
-  if (before.contains(key)) after[key] = before.at(key);
+  if (before.contains(key) && after.insert({key, before.at(key)}).second) {
+    PrintWarning(
+        absl::StrCat("the manifest ", before.at(key),
+                     " stays the owner, and can prune it; end that with set --remove-label ", key));
+  }
   return absl::OkStatus();
 }
 

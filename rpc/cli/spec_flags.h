@@ -89,8 +89,8 @@ struct NeedFlags {
 // For the labels of a new node or VM. A copy of another's would let its manifest prune this one.
 void DropOwnerLabel(LabelMap& labels);
 
-// Carries the owner over into labels that replace `before`. kInvalidArgument if they name another:
-// the cluster would take that write for a takeover by apply of 0.3.0.
+// Carries the owner over into labels that replace `before`, with a warning. kInvalidArgument if
+// they name another: the cluster would take that write for a takeover by apply of 0.3.0.
 absl::Status KeepOwnerLabel(const LabelMap& before, LabelMap& after);
 
 }  // namespace blixard::rpc

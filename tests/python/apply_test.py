@@ -83,17 +83,44 @@ class OwnershipTest(ApplyCase):
         for name in ("placed", "pending"):
             self.ctl(f"vm update {name} --label x=y")
             self.client.update_vm(name=name, labels={"labels": {"z": "1"}})
-            self.ctl(f"vm set {name} --remove-label {OWNER}", "read-only", code=2)
         self.client.update_node(name="a", traits={"labels": {"x": "y"}})
         self.client.patch_node(name="b", replace_traits={})
         self.assertEqual(self.ctl(f"node list -l {OWNER}=site -o name"), "a\nb\n")
         self.apply(manifest(vm("new")), "2 deleted", flags="--prune --yes")
 
+    def test_removing_the_label_by_name_ends_the_ownership(self) -> None:
+        self.apply(manifest(vm("placed"), vm("pending", vcpu=99, wait=True), name="site"))
+        for subject in ("vm set placed", "vm set pending", "node set b"):
+            self.ctl(f"{subject} --remove-label {OWNER} --label {OWNER}=other", "read-only", code=2)
+            self.ctl(f"{subject} --remove-label {OWNER}")
+        self.assertNotIn("delete", self.apply(manifest(name="site", nodes=NODES[:1]), flags="--prune --yes"))
+
+    def test_manifest_adopts_the_pin_budget_and_reserve_that_have_no_author(self) -> None:
+        group = {"name": "g", "rules": {"apart": "node"}}
+        vms = [vm("v", template="t"), vm("w", template="t", vcpu=99, wait=True)]
+        bare = manifest(*vms, settings={}, groups=[group])
+        full = json.loads(manifest(*(each | {"pinned": True, "protected": True, "keep_disks": True} for each in vms),
+                                   settings={"mac_prefix": 0x0a1b, "failover_reserve_percent": 5},
+                                   groups=[group | {"max_unavailable": 1}]))
+        for changes, counts in ((False, "0 updated, 4 unchanged"), (True, "4 updated")):
+            self.apply(json.dumps(full | {"name": None}))  # records no author, like an older version
+            self.ctl("diff -f -", stdin=json.dumps(full | {"name": "default"}))
+            self.assertFalse(self.client.get_vm(name="v").status.pinned_by)
+            if changes:
+                full["settings"]["lease_seconds"] = 50
+                full["groups"][0]["rules"] = {"apart": "zone"}
+                full["vms"] = [each | {"priority": 1, "memory": 2} for each in full["vms"]]
+            self.assertNotIn("warning", self.apply(json.dumps(full | {"name": "default"}), counts))
+            self.apply(json.dumps(full | {"name": "other"}))  # too late to become the author
+            lifted = self.apply(bare.replace('"app"', '"default"'), "kept protected", "kept keep_disks",
+                                "kept mac_prefix", "4 updated")
+            self.assertNotRegex(lifted, "kept (pinned|max_unavailable|failover)")
+
     def test_replacing_commands_neither_change_the_owner_nor_report_its_removal(self) -> None:
         self.apply(manifest(vm("v")))
         for command, owner in (("vm update v", "app"), ("node update a", "site")):
             self.ctl(f"{command} --label {OWNER}=other", "read-only", code=2)
-            self.assertNotIn(OWNER, self.ctl(f"{command} --label x=y"))
+            self.assertNotIn(f"removed label {OWNER}", self.ctl(f"{command} --label x=y", f"{owner} stays the owner"))
             self.ctl(f"{command} --label {OWNER}={owner}", "removed label x=y")
         self.assertEqual(self.owners(), {"v": "app"})
         older_update: dict[str, Any] = {"name": "a", "if_version": self.client.get_node(name="a").version,

@@ -66,8 +66,15 @@ vms:
     def test_references_and_the_sizes_of_agents_are_left_to_the_cluster(self) -> None:
         self.assertEqual(self.errors("nodes: [{name: a}]\n" + one_vm("groups: g, storage_pool: p")), [])
 
-    def test_key_without_a_value_is_refused(self) -> None:
-        for key in ("tenant", "template", "disk", "require", "labels", "pinned", "prefer"):
+    def test_list_or_mapping_without_a_value_warns(self) -> None:
+        for text in (*(one_vm(f"{key}: ") for key in ("require", "labels", "prefer", "groups")),
+                     "tenants: [{name: t, quota: }]", "tenants: [{name: t, quota: {resources: }}]"):
+            done = run("apply", "--check", "-f", "-", text=text)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertIn("has no value, and counts as empty: -:1", done.stderr)
+
+    def test_scalar_without_a_value_is_refused(self) -> None:
+        for key in ("tenant", "template", "disk", "pinned"):
             self.expect_error(one_vm(f"{key}: "), 1, key, "has no value")
         self.expect_error(one_vm("labels: {app: }"), 1, "labels.app", "has no value")
         self.expect_error("name:\n", 1, "name", "has no value")

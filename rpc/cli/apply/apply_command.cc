@@ -123,6 +123,7 @@ absl::StatusOr<ApplyOutcome> RunManifest(manifest::ManifestReader& files, const 
   absl::StatusOr<manifest::ApplyPlan> plan = PlanFiles(files, options, context);
   if (absl::Status valid = ReportManifestErrors(files, context); !valid.ok()) return valid;
   if (!plan.ok()) return plan.status();
+  PrintCautions(plan->cautions, flags.verbose);
   const auto client = context.Connect();
   if (!client.ok()) return client.status();
   absl::Status status =

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "rpc/cli/apply/batch_sender.h"
 #include "rpc/cli/patching.h"
@@ -131,11 +132,23 @@ std::vector<absl::Status> SendPhase(const manifest::PhasePlan& phase, PlacementC
   return results;
 }
 
+// These go first: they outdate no precondition of a change, while a change outdates theirs.
+void SendAdoptions(manifest::ApplyPlan& plan, PlacementClient& client) {
+  const std::vector<absl::Status> results = inventory::SendChanges(plan.adoptions, client, {});
+  for (size_t i = 0; i < results.size(); ++i) {
+    if (results[i].ok()) continue;
+    plan.warnings.Add(absl::StrCat("cannot record a safeguard as set by this manifest (",
+                                   results[i].message(), ")"),
+                      plan.adoptions.changes[i].text);
+  }
+}
+
 }  // namespace
 
 ApplyReport RunPhases(manifest::ApplyPlan& plan, const manifest::ApplyOptions& options,
                       PlacementClient& client,
                       absl::FunctionRef<absl::StatusOr<manifest::ApplyPlan>()> replan) {
+  SendAdoptions(plan, client);
   size_t total = 0;
   for (const manifest::PhasePlan& phase : plan.phases) total += phase.details.size();
   size_t done = 0;

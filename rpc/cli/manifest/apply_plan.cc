@@ -19,8 +19,15 @@ absl::Status CheckPrunable(const PlanBuilder& builder) {
   };
   if (!builder.files.completeness().ok())
     return refuse("a file that may be incomplete: ", builder.files.completeness().message());
-  if (builder.listed.empty())
-    return refuse("a file without objects, which may be empty by mistake");
+  if (builder.listed.empty()) {
+    // The owner of manifests without a name is shared, so that selector would reach too far.
+    const bool has_name = builder.files.manifest().has_name();
+    return refuse(
+        "a file without objects, which may be empty by mistake; delete a manifest's last VMs with "
+        "blixardctl vm delete -l ",
+        kOwnerLabel, "=", has_name ? builder.owner : "NAME",
+        builder.options.tenant.empty() ? "" : " --tenant ", builder.options.tenant);
+  }
   if (!builder.files.manifest().has_name())
     return refuse("a manifest without a name, since all such manifests share their objects");
   return absl::OkStatus();
@@ -28,6 +35,15 @@ absl::Status CheckPrunable(const PlanBuilder& builder) {
 
 bool IsDropped(const PlanBuilder& builder, const LabelMap& labels) {
   return OwnerOf(labels) == builder.owner && !builder.listed.contains(SubjectOf(builder.current));
+}
+
+// As when one of a manifest's several files was left out.
+void WarnIfSectionIsAbsent(PlanBuilder& builder, const std::string& section) {
+  if (builder.files.has_section(section)) return;
+  builder.plan.cautions.Add(
+      absl::StrCat("no file has the key ", section,
+                   ", so --prune deletes all that the manifest owns there; check for a missing -f"),
+      SubjectOf(builder.current));
 }
 
 // The operation of each pending VM.
@@ -89,12 +105,14 @@ void PlanPruning(PlanBuilder& builder) {
       keeps_pending_vms = keeps_pending_vms || vm.node_name().empty();
       continue;
     }
+    WarnIfSectionIsAbsent(builder, "vms");
     PruneVm(builder, vm, ExplainUndeletable(vm.status(), queue));
     ++pruned_by_node[vm.node_name()];
   }
   for (const auto& [name, node] : builder.live.nodes) {
     builder.Begin(MakeDetail("node", "", name), nullptr);
     if (!IsDropped(builder, node.traits().labels())) continue;
+    WarnIfSectionIsAbsent(builder, "nodes");
     PruneNode(builder, node, pruned_by_node[name]);
     if (keeps_pending_vms) builder.Doubt(kPruneNodes, "pending VMs may be placed there");
   }

@@ -85,6 +85,9 @@ struct VmGrowth {
 struct ApplyPlan {
   std::array<PhasePlan, kPhaseCount> phases{};
   inventory::Warnings warnings{};
+  inventory::Warnings cautions{};  // for standard error, before any prompt or change
+  // Writes that only record this manifest as the author of a safeguard. They count as no change.
+  inventory::Plan adoptions{};
   std::vector<std::string> vetoes{};  // if there are any, apply must change nothing
   std::map<std::string, std::vector<std::string>> starting_vms{};  // names, by tenant
   std::vector<v1::GetVmRequest> constrained_vms{};  // those whose required selectors change

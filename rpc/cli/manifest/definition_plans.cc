@@ -35,6 +35,11 @@ void PlanSettings(PlanBuilder& builder, const v1::ClusterSettings& stated) {
   const v1::ClusterSettings live = builder.live.EffectiveSettings();
   v1::UpdateSettingsRequest request;
   *request.mutable_precondition() = PreconditionOf(read);
+  if (const auto reserve = live.failover_reserve_percent();
+      reserve != 0 && reserve == stated.failover_reserve_percent()) {
+    request.mutable_settings()->set_failover_reserve_percent(reserve);
+    builder.AdoptSafeguard(read.failover_reserve_set_by(), request);
+  }
   v1::ClusterSettings& wanted = *request.mutable_settings() = DefaultSettings();
   wanted.set_load_aware_placement(stated.balancer_mode() == v1::ClusterSettings::APPLY);
   wanted.MergeFrom(stated);
@@ -174,7 +179,11 @@ void PlanGroup(PlanBuilder& builder, const Group& stated) {
   *patch.mutable_precondition() = PreconditionOf(live.groups.at(key));
   patch.set_remove_all(true);
   if (differences.keys.contains("rules")) send_rules(patch);
-  if (differences.keys.contains("max_unavailable")) requests.emplace_back(set_budget);
+  if (differences.keys.contains("max_unavailable")) {
+    requests.emplace_back(set_budget);
+  } else if (stated.has_max_unavailable() && live.budgets.contains(key)) {
+    builder.AdoptSafeguard(live.budgets.at(key).set_by(), set_budget);
+  }
   builder.Update(kDefinitions, differences, std::move(requests));
 }
 

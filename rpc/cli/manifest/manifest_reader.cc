@@ -182,6 +182,7 @@ void ManifestReader::ReadDocument(const Value& document) {
 }
 
 void ManifestReader::ReadSection(const Value& from, const Field& field) {
+  sections_.emplace(field.name());
   if (from.is_absent()) {
     if (field.is_repeated())
       completeness_.Update(
@@ -228,6 +229,10 @@ ManifestReader::Source ManifestReader::ReadObject(const Value& from, const std::
 void ManifestReader::ReadField(const Value& from, const std::string& path, const Field& field,
                                Message& object) {
   if (from.kind == ValueKind::kNull) return;
+  if (from.kind == ValueKind::kEmpty && (field.is_repeated() || field.message_type() != nullptr)) {
+    return warnings_.Add(path + " has no value, and counts as empty",
+                         absl::StrCat(paths_.back(), ":", from.line));
+  }
   if (field.is_map()) return ReadMap(from, path, field, object);
   const auto read = [&](const Value& item) { ReadValue(item, path, field, object); };
   field.is_repeated() && from.kind == ValueKind::kSequence ? from.ForEachChild(read) : read(from);

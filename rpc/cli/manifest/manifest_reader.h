@@ -49,6 +49,9 @@ class ManifestReader {
   // Without the values that could not be read.
   const Manifest& manifest() const { return manifest_; }
 
+  // Whether any document has this top-level key, even with an empty list.
+  bool has_section(const std::string& key) const { return sections_.contains(key); }
+
   // An error if a file is empty or has a section without a value, as after a failed write, or if a
   // subdirectory was skipped.
   const absl::Status& completeness() const { return completeness_; }
@@ -105,6 +108,7 @@ class ManifestReader {
 
   Manifest manifest_;
   std::string origin_;
+  std::set<std::string> sections_;
   absl::Status completeness_;
   absl::Status emptiness_;
   inventory::Warnings warnings_;

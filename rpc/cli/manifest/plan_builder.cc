@@ -175,4 +175,12 @@ bool PlanBuilder::KeepsSafeguard(const std::string& key, const std::string& set_
   return true;
 }
 
+void PlanBuilder::AdoptSafeguard(const std::string& set_by, inventory::Request request) {
+  if (!set_by.empty() || author.empty() || options.dry_run || live.is_tenant_role ||
+      live.level < scheduler::kSafetyLevel)
+    return;
+  SignRequest(author, request);
+  plan.adoptions.changes.push_back({.text = SubjectOf(current), .requests = {std::move(request)}});
+}
+
 }  // namespace blixard::rpc::manifest

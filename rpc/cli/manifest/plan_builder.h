@@ -52,6 +52,9 @@ struct PlanBuilder {
   // For a safeguard that the file does not ask for. Warns if it stays.
   bool KeepsSafeguard(const std::string& key, const std::string& set_by,
                       const std::string& command);
+  // For a safeguard that is as the file states it. If it has no author, as after an upgrade, plans
+  // `request`, which sets it again.
+  void AdoptSafeguard(const std::string& set_by, inventory::Request request);
 
   ManifestReader& files;
   const LiveObjects& live;

@@ -76,6 +76,15 @@ void KeepSafeguards(PlanBuilder& builder, const v1::VmStatus& live, v1::VmStatus
     wanted.mutable_guest_options()->set_keep_disks(true);
 }
 
+void AdoptPin(PlanBuilder& builder, const v1::Vm& live) {
+  v1::SetVmOptionsRequest request;
+  request.set_tenant(live.tenant());
+  request.set_name(live.name());
+  request.mutable_options()->set_pinned(true);
+  *request.mutable_precondition() = PreconditionOf(live);
+  builder.AdoptSafeguard(live.status().pinned_by(), request);
+}
+
 void WarnOfIgnoredKeys(PlanBuilder& builder, const Vm& stated, const v1::Vm& live) {
   const auto warn = [&](const char* key, const char* advice) {
     builder.Warn(absl::StrCat(key, " applies only when a VM is created", advice));
@@ -155,6 +164,7 @@ void PlanUpdate(PlanBuilder& builder, const Vm& stated, const v1::Vm& live, v1::
     if (!stated.has_local_disks())
       wanted.mutable_needs()->set_local_disks(live.needs().local_disks());
   }
+  if (stated.pinned() && live.status().options().pinned()) AdoptPin(builder, live);
   KeepSafeguards(builder, live.status(), *wanted.mutable_status());
   WarnOfIgnoredKeys(builder, stated, live);
   Differences differences = Compare(FromApi(live), FromApi(wanted));

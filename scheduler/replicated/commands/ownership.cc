@@ -22,12 +22,13 @@ absl::Status SettleOwner(const Editor& editor, const OwnerChange& change,
   const std::optional<std::string> current = FindOwnerLabel(before);
   const std::optional<std::string> stated = FindOwnerLabel(after);
   if (!change.manifest) {
+    if (change.removes_label && !stated) return absl::OkStatus();
     if (stated == current) return absl::OkStatus();
     if (editor.request().replace_rules.may_take_over && stated && current &&
         ScopeOfOwner(*stated) == ScopeOfOwner(*current))
       return absl::OkStatus();
     // If this were ignored, the caller would think that the old owner can no longer prune it.
-    if (stated || change.removes_label) {
+    if (stated) {
       return absl::InvalidArgumentError(
           absl::StrCat("the label ", kOwnerLabel,
                        " is read-only; change the owner with blixardctl apply --take-over"));

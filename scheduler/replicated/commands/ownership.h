@@ -29,7 +29,7 @@ OwnerChange OwnerChangeOf(const auto& patch) {
 }
 
 // Puts the owner into `after`, the labels that a write has produced, and sorts them if it changes
-// them. kInvalidArgument if the write tries to change the owner through its label.
+// them. Only removing the label by name clears the owner. kInvalidArgument if it names another.
 absl::Status SettleOwner(const Editor& editor, const OwnerChange& change,
                          const std::vector<Label>& before, std::vector<Label>& after);
 
