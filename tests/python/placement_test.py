@@ -21,7 +21,8 @@ class PlacementTest(ClusterTest):
             self.assertEqual(set(module.DESCRIPTOR.services_by_name[service].methods_by_name) - called, set())
 
     def test_examples_in_the_manual_run(self):
-        code = "".join(re.findall(r"```python\n(.*?)```", Path("docs/python.md").read_text(), re.DOTALL))
+        # tests/manual runs the block that starts with a file name, which needs a host.
+        code = "".join(re.findall(r"```python\n(?!# )(.*?)```", Path("docs/python.md").read_text(), re.DOTALL))
         self.enterContext(mock.patch.dict(os.environ, BLIXARD_ENDPOINTS=self.addresses[0]))
         with contextlib.redirect_stdout(io.StringIO()) as output:
             exec(code + "client.close()", {})
