@@ -151,4 +151,16 @@ absl::Status RemoveDiskClaim(VmId vm, const std::string& directory, absl::Durati
   });
 }
 
+absl::Status CheckDisksAreGone(const std::vector<std::string>& files, absl::Duration timeout) {
+  if (files.empty()) return absl::OkStatus();
+  return RunOnStorage(files.front(), timeout, [files] {
+    for (const std::string& file : files) {
+      if (access(file.c_str(), F_OK) == 0)
+        return absl::AlreadyExistsError(file +
+                                        " was left alone, since it was not made for this VM");
+    }
+    return absl::OkStatus();
+  });
+}
+
 }  // namespace blixard::agent

@@ -26,6 +26,9 @@ absl::Status ClaimDisks(const Assignment& assignment, const std::string& directo
 // Removes that mark, once ClaimDisks and the release have succeeded.
 absl::Status RemoveDiskClaim(VmId vm, const std::string& directory, absl::Duration timeout);
 
+// kAlreadyExists, which names it, if a release has left one of `files`; kUnavailable as above.
+absl::Status CheckDisksAreGone(const std::vector<std::string>& files, absl::Duration timeout);
+
 }  // namespace blixard::agent
 
 #endif  // BLIXARD_AGENT_DISK_MARKS_H_

@@ -178,6 +178,11 @@ v1::UnknownGuest ToProto(const DefinedGuest& defined) {
   guest.set_owner_id(ToMessage(defined.owner_id));
   guest.set_stopped(defined.is_stopped);
   guest.set_generation(defined.start_generation);
+  if (!defined.template_name.empty()) guest.set_template_name(ToMessage(defined.template_name));
+  if (defined.vcpu_milli == 0 || defined.memory_mib == 0) return guest;
+  guest.mutable_resources()->set_vcpu_milli(defined.vcpu_milli);
+  guest.mutable_resources()->set_memory_mib(defined.memory_mib);
+  guest.mutable_resources()->set_disk_gib(defined.disk_gib);
   return guest;
 }
 
@@ -352,6 +357,14 @@ void GrpcControlPlane::RegisterAgain() {
   if (!status.ok()) has_level_risen_ = true;
 }
 
+// Returns why the join has failed.
+absl::Status GrpcControlPlane::RegisterLostNode() {
+  const std::lock_guard lock(registration_mutex_);
+  if (absl::Status status = calls_.Ask(registration_).status(); !status.ok()) return status;
+  joined_.clear_registration();
+  return absl::AbortedError("a restore or a forced quorum had lost the node; registered it again");
+}
+
 absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus& host) {
   if (has_level_risen_.exchange(false)) RegisterAgain();
   v1::JoinNodeRequest request;
@@ -360,11 +373,17 @@ absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus
   request.set_host_id(node_.host_id);
   request.mutable_hardware_ids()->Add(node_.hardware_ids.begin(), node_.hardware_ids.end());
   request.set_checks_owner(true);
+  request.set_former_incarnation(joined_.incarnation());
+  request.set_former_registration(joined_.registration());
   request.set_migration_address(node_.migration_address);
   *request.mutable_host() = ToProto(host, node_);
   const auto response = calls_.Ask(request);
   was_refused_ |= absl::IsFailedPrecondition(response.status());
+  // A later restore must not bring a removed node back.
+  if (absl::IsNotFound(response.status())) joined_.clear_registration();
   if (!response.ok()) return response.status();
+  if (response->register_again()) return RegisterLostNode();
+  joined_ = *response;
   // The node may have the hardware of the host that it was bound to.
   if (std::exchange(was_refused_, false)) {
     const std::lock_guard lock(registration_mutex_);

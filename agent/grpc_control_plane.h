@@ -38,12 +38,14 @@ class GrpcControlPlane final : public ControlPlane {
 
  private:
   void RegisterAgain();
+  absl::Status RegisterLostNode();
 
   rpc::PlacementClient& client_;
   rpc::OperationsClient calls_;
   const NodeIdentity node_;
   std::atomic<bool> has_level_risen_ = false;
-  bool was_refused_ = false;  // a join, since the last registration
+  bool was_refused_ = false;     // a join, since the last registration
+  v1::JoinNodeResponse joined_;  // the last success
   std::mutex registration_mutex_;
   v1::RegisterHostRequest registration_;  // the last one
 };

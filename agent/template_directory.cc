@@ -170,6 +170,13 @@ absl::Status TemplateDirectory::Release(const Assignment& assignment, const std:
   return RemoveDiskClaim(assignment.vm, *marks, kMarkTimeout);
 }
 
+// Only for such a VM does a release succeed although the files are not its own.
+std::string TemplateDirectory::DescribeLeftovers(const Assignment& assignment) {
+  if (!assignment.never_ran || assignment.claims_disks) return "";
+  const absl::StatusOr<std::vector<std::string>> files = ListVmFiles(options_.path, assignment);
+  return files.ok() ? std::string(CheckDisksAreGone(*files, kMarkTimeout).message()) : "";
+}
+
 absl::Status TemplateDirectory::CheckDisks(const Assignment& assignment) {
   // This also checks that the tenant may use the template.
   if (absl::Status usable = LoadTemplate(options_.path, assignment).status(); !usable.ok())

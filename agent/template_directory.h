@@ -38,6 +38,7 @@ class TemplateDirectory final : public Templates {
                                               const std::stop_token& stop) override;
   absl::Status Release(const Assignment& assignment, const std::stop_token& stop) override;
   absl::Status CheckDisks(const Assignment& assignment) override;
+  std::string DescribeLeftovers(const Assignment& assignment) override;
 
  private:
   // Of each program at once, so that one that hangs delays no other. The timeout starts with the

@@ -31,11 +31,19 @@ std::optional<DefinedGuest> DescribeDefinition(const XmlNode& domain, unsigned i
   const std::optional<Ownership> owner =
       metadata.empty() ? std::nullopt : FindOwnership(metadata.front(), domain.Text("name"));
   if (!owner) return std::nullopt;
-  return DefinedGuest{.vm = owner->vm,
-                      .name = domain.Text("title"),
-                      .owner_id = owner->owner_id,
-                      .is_stopped = id == kInactiveId,
-                      .start_generation = owner->generation};
+  const auto amount = [&](const char* attribute, uint64_t fallback) {
+    return static_cast<uint32_t>(metadata.front().Integer(attribute).value_or(fallback));
+  };
+  return DefinedGuest{
+      .vm = owner->vm,
+      .name = domain.Text("title"),
+      .owner_id = owner->owner_id,
+      .is_stopped = id == kInactiveId,
+      .start_generation = owner->generation,
+      .vcpu_milli = amount("@vcpu_milli", 1000 * domain.Integer("vcpu").value_or(0)),
+      .memory_mib = amount("@memory_mib", 0),
+      .disk_gib = amount("@disk_gib", 0),
+      .template_name = metadata.front().Text("@template")};
 }
 
 // One call for all domains, so that it is cheap enough for every scan.

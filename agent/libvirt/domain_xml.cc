@@ -130,6 +130,10 @@ absl::Status ApplyAssignment(const XmlNode& domain, const Assignment& assignment
                                               {"memory_mib", absl::StrCat(assignment.memory_mib)},
                                               {"gpus", absl::StrJoin(assignment.gpus, ",")}});
   metadata.SetBlixardNamespace();
+  // For the adoption of a guest whose record was lost.
+  metadata.SetAttribute("vcpu_milli", absl::StrCat(assignment.vcpu_milli));
+  metadata.SetAttribute("disk_gib", absl::StrCat(assignment.disk_gib));
+  metadata.SetAttribute("template", assignment.template_name);
   if (!assignment.owner_id.empty()) metadata.SetAttribute("owner", assignment.owner_id);
   RecordBaseline(domain, metadata);
   domain.Remove("metadata/blixard:*[not(self::blixard:vm)]");

@@ -268,14 +268,18 @@ GuestReconciler::Result GuestReconciler::Release(const Guest& guest) {
   if (call_.valid()) return {};
   if (progress_.runs_program) {
     Result result = Settled(progress_.error.ok() ? ReportedState::kStopped : ReportedState::kFailed,
-                            ErrorOr(""));
+                            ErrorOr(*progress_.leftovers));
     if (result.report) result.report->released = progress_.error.ok();
     return result;
   }
   if (HasProcess(guest)) return Settled(ReportedState::kFailed, "a copy of the guest still runs");
   progress_.runs_program = true;
-  CallInBackground([this, assignment = assignment_](const std::stop_token& stop) {
-    return templates_.Release(assignment, stop);
+  progress_.leftovers = std::make_shared<std::string>();
+  CallInBackground([this, assignment = assignment_,
+                    leftovers = progress_.leftovers](const std::stop_token& stop) {
+    absl::Status released = templates_.Release(assignment, stop);
+    if (released.ok()) *leftovers = templates_.DescribeLeftovers(assignment);
+    return released;
   });
   return {};
 }

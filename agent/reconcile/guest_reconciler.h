@@ -53,7 +53,8 @@ class GuestReconciler {
     bool runs_program = false;  // `call_` is, or was, the prepare or release program
     bool checked_disks = false;
     bool prepared = false;
-    std::shared_ptr<DiskReport> disks{};  // `call_` writes it, so read it only once `prepared`
+    std::shared_ptr<DiskReport> disks{};       // `call_` writes it, so read it only once `prepared`
+    std::shared_ptr<std::string> leftovers{};  // likewise, once the release has ended
     bool resumed = false;
     bool killed = false;
     bool removed = false;

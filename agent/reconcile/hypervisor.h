@@ -76,6 +76,11 @@ struct DefinedGuest {
   std::string owner_id{};
   bool is_stopped = false;
   uint64_t start_generation = 0;
+  // As in the assignment of that start. 0 or empty: unknown.
+  uint32_t vcpu_milli = 0;
+  uint32_t memory_mib = 0;
+  uint32_t disk_gib = 0;
+  std::string template_name{};
 
   bool operator==(const DefinedGuest&) const = default;
 };

@@ -55,6 +55,8 @@ class Templates {
   }
   // Called before each start without Prepare. An error, as for another cluster's disk, fails it.
   virtual absl::Status CheckDisks(const Assignment&) { return absl::OkStatus(); }
+  // Called after a successful Release. Says what that has left alone, for the deletion's result.
+  virtual std::string DescribeLeftovers(const Assignment&) { return ""; }
 };
 
 }  // namespace blixard::agent

@@ -42,6 +42,7 @@ absl::Status CheckRequest(const MembershipRecoveryOptions& options, ReplicaId re
     return absl::InvalidArgumentError(
         "start: want the configuration that the replica's history starts with, got none");
   }
+  if (options.term_step == 0) return absl::InvalidArgumentError("term_step: want > 0, got 0");
   Configuration wanted;
   wanted.voters = options.voters;
   absl::Status valid = CheckConfiguration(wanted);
@@ -163,7 +164,7 @@ absl::StatusOr<std::vector<Entry>> MakeEntries(EntryId first,
 
 // What it amounts to; kInvalidArgument when there is nothing to do.
 absl::StatusOr<MembershipRecovery> Sum(const RecoveredLog& log, EntryId start, const Plan& plan,
-                                       Configuration before) {
+                                       Configuration before, uint64_t term_step) {
   const EntryId last = Continues(log, start) ? LastOf(log) : start;
   const LogIndex committed = std::max(log.hard_state.commit, start.index);
   if (plan.changes().empty() && committed == last.index) {
@@ -173,7 +174,7 @@ absl::StatusOr<MembershipRecovery> Sum(const RecoveredLog& log, EntryId start, c
   return MembershipRecovery{
       .before = std::move(before),
       .after = plan.result(),
-      .term = std::max(log.hard_state.term, last.term) + 1,
+      .term = std::max(log.hard_state.term, last.term) + term_step,
       .first = last.index + 1,
       .last = last.index + std::max<size_t>(1, plan.changes().size()),
       .made_committed = last.index - committed,
@@ -217,7 +218,7 @@ absl::StatusOr<MembershipRecovery> RecoverMembership(FileSystem& files,
   status = plan.To(options.voters);
   if (!status.ok()) return status;
   absl::StatusOr<MembershipRecovery> recovery =
-      Sum(opened->recovered, start, plan, *std::move(before));
+      Sum(opened->recovered, start, plan, *std::move(before), options.term_step);
   if (!recovery.ok()) return recovery.status();
   recovery->replica = log->replica;
   status = Execute(*recovery, plan, start, *opened, payloads);

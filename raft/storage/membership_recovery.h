@@ -24,6 +24,8 @@ struct MembershipRecoveryOptions {
   // Where this replica's history starts: its newest snapshot, or {0, 0} and the configuration that
   // the group was started with.
   SnapshotMeta start;
+  // How far the term rises; at least 1. By a large step, a state machine can notice the recovery.
+  uint64_t term_step = 1;
 };
 
 struct MembershipRecovery {

@@ -15,6 +15,7 @@
 #include "raft/storage/snapshot_store.h"
 #include "rpc/backup/backup_file.h"
 #include "rpc/net/host_port.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 #include "scheduler/replicated/machine/state_snapshot.h"
@@ -133,6 +134,12 @@ absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
   if (!reader.ok()) return reader.status();
   absl::StatusOr<scheduler::RestoredState> state = scheduler::ReadState(**reader, DaemonsOptions());
   if (!state.ok()) return state.status();
+  if (options.hold && state->cluster->level() < scheduler::kLifecycleLevel) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("--hold needs a backup of feature level ", scheduler::kLifecycleLevel,
+                     " or above, but ", options.backup, " has level ", state->cluster->level(),
+                     " and so no agents; restore it without --hold"));
+  }
   BackupSummary summary = Summarize(*state, (*reader)->bytes());
   state->applied = FirstIndex(state->applied, options.time);
   if (state->applied.value > kMaxFirstIndex) {
@@ -141,7 +148,9 @@ absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
                                                    kMaxFirstIndex, "; check the system clock"));
   }
 
-  scheduler::lifecycle::PrepareRestoredState(*state->cluster, state->applied);
+  using scheduler::lifecycle::RestoreMode;
+  scheduler::lifecycle::PrepareRestoredState(
+      *state->cluster, state->applied, options.hold ? RestoreMode::kHold : RestoreMode::kEnforce);
   state->cluster->SkipNumbers(state->applied);
   if (options.rehearsal_owner)
     scheduler::lifecycle::PrepareRehearsal(*state->cluster, *options.rehearsal_owner);

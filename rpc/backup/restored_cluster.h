@@ -41,6 +41,9 @@ struct RestoreOptions {
   // Random. Set: the cluster is a rehearsal, and takes its owner ID from this instead of the
   // backup.
   std::optional<uint64_t> rehearsal_owner{};
+  // Changes no guest until the hosts or an operator confirm its record. Raises the feature level to
+  // kConfirmationLevel; kFailedPrecondition for a backup below kLifecycleLevel.
+  bool hold = false;
 };
 
 // Makes the data directory that each of `voters` begins with: all of them get a copy of it. They

@@ -34,6 +34,7 @@
 #include "rpc/client/member_id.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/status/valid_text.h"
+#include "scheduler/replicated/format/feature_levels.h"
 
 namespace blixard::rpc {
 namespace {
@@ -50,11 +51,12 @@ struct BackupFlags {
   std::vector<std::string> peers;
   uint64_t cluster = 1;
   bool rehearsal = false;
+  bool hold = false;
   Confirmation confirmation;
 };
 
 absl::Status Print(const BackupSummary& summary, const std::string& file, const std::string& done,
-                   const CommandContext& context) {
+                   const CommandContext& context, uint32_t raised_level = 0) {
   if (context.json()) {
     v1::BackupReport report;
     report.set_file(file);
@@ -63,6 +65,7 @@ absl::Status Print(const BackupSummary& summary, const std::string& file, const 
     report.set_vms(summary.vms);
     report.set_bytes(summary.bytes);
     if (summary.is_checksum_only) report.set_checksum_only(true);
+    if (raised_level != 0) report.set_feature_level(raised_level);
     std::cout << ToJson(report) << "\n";
   } else if (summary.is_checksum_only) {
     std::cout << fmt::format("{}: {} bytes\n", EscapeText(done), summary.bytes);
@@ -182,6 +185,7 @@ absl::Status Restore(const BackupFlags& flags, const CommandContext& context) {
   std::random_device random;
   options.random = uint64_t{random()} << 32 | random();
   if (flags.rehearsal) options.rehearsal_owner = uint64_t{random()} << 32 | random();
+  options.hold = flags.hold;
   options.time = absl::Now();
   for (const std::string& peer : flags.peers) {
     if (absl::Status added = AddPeer(peer, options); !added.ok()) return added;
@@ -189,11 +193,21 @@ absl::Status Restore(const BackupFlags& flags, const CommandContext& context) {
   if (absl::Status wanted = ConfirmFilling(flags); !wanted.ok()) return wanted;
   const absl::StatusOr<BackupSummary> summary = RestoreCluster(files, options);
   if (!summary.ok()) return summary.status();
-  absl::Status printed =
-      Print(*summary, flags.file, absl::StrCat("restored to ", flags.directory), context);
+  absl::Status printed = Print(*summary, flags.file, absl::StrCat("restored to ", flags.directory),
+                               context, flags.hold ? scheduler::kConfirmationLevel : 0);
   if (!context.json()) {
     std::cout << "copy this directory to each replica's --data-dir, then start the replicas with "
                  "blixardd serve\n";
+  }
+  if (!flags.hold) {
+    PrintWarning(
+        "agents will start and stop guests to match the backup; to review the differences first, "
+        "restore with --hold instead");
+  } else if (!context.json()) {
+    std::cout
+        << "the directory has feature level " << scheduler::kConfirmationLevel
+        << ", so older versions cannot run it\n"
+           "guests that differ from the backup are left alone; see blixardctl cluster problems\n";
   }
   return printed;
 }
@@ -252,6 +266,10 @@ void AddBackupCommand(CLI::App& app, CommandContext& context) {
       ->add_option("--cluster", flags->cluster, "Cluster ID; must match blixardd serve --cluster")
       ->capture_default_str()
       ->check(WrongMemberId);
+  restore->add_flag(
+      "--hold", flags->hold,
+      "Start, stop, move and fence nothing that differs from the backup until an operator agrees. "
+      "Raises the feature level to 7. Default: agents enforce the backup");
   restore->add_flag("--rehearsal", flags->rehearsal,
                     "Take a new owner ID and pause automatic fencing, so that the copy leaves the "
                     "original's domains, disks and hosts alone. Default: keep the owner ID");
@@ -260,7 +278,7 @@ void AddBackupCommand(CLI::App& app, CommandContext& context) {
       "Restore once and start every replica from a copy of the resulting directory. Replicas of "
       "the old cluster cannot join the new cluster with their old data.\n\n"
       "Example:\n"
-      "  blixardctl backup restore today.backup --to data \\\n"
+      "  blixardctl backup restore today.backup --hold --to data \\\n"
       "    --peer 1=10.0.0.1:7001 --peer 2=10.0.0.2:7001 --peer 3=10.0.0.3:7001");
 }
 

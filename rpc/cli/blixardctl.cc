@@ -52,6 +52,7 @@ int main(int argc, char** argv) {
   blixard::rpc::AddClusterCapacity(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddClusterOwner(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddClusterProblems(*app.get_subcommand("cluster"), context);
+  blixard::rpc::AddStartRestored(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddClusterSettings(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddClusterAutomation(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddContextCommand(app, context);

@@ -34,6 +34,7 @@ void AddClusterBalancer(CLI::App& cluster, CommandContext& context);
 void AddClusterCapacity(CLI::App& cluster, CommandContext& context);
 void AddClusterOwner(CLI::App& cluster, CommandContext& context);
 void AddClusterProblems(CLI::App& cluster, CommandContext& context);
+void AddStartRestored(CLI::App& cluster, CommandContext& context);
 void AddClusterSettings(CLI::App& cluster, CommandContext& context);
 void AddMembersCommands(CLI::App& cluster, CommandContext& context);
 

@@ -96,7 +96,7 @@ void AddVmCommand(CLI::App& app, CommandContext& context) {
   CLI::App* const adopt =
       named("adopt", "Record a VM that already runs on a node, ignoring free capacity and quota",
             AdoptVm);
-  flags->AddSpec(*adopt);
+  flags->AddSpec(*adopt, ResourceFlags::Asked::kIfWanted);
   adopt->add_option("--node", flags->node, "Node that the VM runs on")->required();
   AddList(*adopt, "--on-cells", flags->on_cells,
           "Indexes of the NUMA cells that the VM occupies, e.g. 0,1; implies --numa-cells. "
@@ -108,7 +108,11 @@ void AddVmCommand(CLI::App& app, CommandContext& context) {
       ->delimiter(',');
   flags->submit.AddForAdoption(*adopt);
   flags->submit.AddForUnknownGuest(*adopt);
-  adopt->footer("Example:\n  blixardctl vm adopt old-1 --node rack1-a --vcpu 4 --memory-gib 16");
+  adopt->footer(
+      "--vcpu and --memory-gib are required, except with --id: without them, the VM gets the size "
+      "and template that the node's agent reports.\n\n"
+      "Examples:\n  blixardctl vm adopt old-1 --node rack1-a --vcpu 4 --memory-gib 16\n"
+      "  blixardctl vm adopt shop/web-3 --node rack1-a --id 17");
 
   AddVmSet(*vm, context);
   AddVmUpdate(*vm, context);

@@ -28,6 +28,7 @@
 #include "rpc/cli/wal_report.h"
 #include "rpc/client/member_id.h"
 #include "rpc/status/valid_text.h"
+#include "scheduler/replicated/store/rewinds.h"
 
 namespace blixard::rpc {
 namespace {
@@ -144,6 +145,11 @@ v1::MembershipRecovery Describe(const std::string& directory,
   described.set_last_index(static_cast<double>(recovery.last.value));
   described.set_entries_made_committed(static_cast<double>(recovery.made_committed));
   for (const std::string& warning : raft::Warnings(recovery)) described.add_warnings(warning);
+  described.add_warnings(
+      "For a blixardd cluster, keep agents, clients and the fence command away, start this "
+      "replica, and finish with blixardctl backup save and backup restore --hold. Otherwise agents "
+      "undo the lost writes, and below feature level 7 a new VM can get the ID and the disks of a "
+      "lost one.");
   return described;
 }
 
@@ -157,9 +163,12 @@ absl::Status Recover(const RecoveryFlags& flags, CommandContext& context) {
   raft::PosixFileSystem files;
   const absl::StatusOr<raft::SnapshotMeta> start = FindStart(files, flags);
   if (!start.ok()) return AsUsage(start.status());
-  const absl::StatusOr<raft::MembershipRecovery> recovery = raft::RecoverMembership(
-      files, memory::BufferPool::Default(),
-      {.directory = flags.directory, .voters = Ids(flags.voters), .start = *start});
+  const absl::StatusOr<raft::MembershipRecovery> recovery =
+      raft::RecoverMembership(files, memory::BufferPool::Default(),
+                              {.directory = flags.directory,
+                               .voters = Ids(flags.voters),
+                               .start = *start,
+                               .term_step = scheduler::kForcedQuorumStep});
   if (!recovery.ok()) return AsUsage(recovery.status());
   const v1::MembershipRecovery described = Describe(flags.directory, *recovery);
   std::cout << (context.json() ? ToJson(described) + "\n" : ToText(Escaped(described)));

@@ -31,6 +31,20 @@ std::string ExplainMissingReport(const scheduler::ClusterState& state, scheduler
   return "";
 }
 
+std::string ExplainRefusedHost(const scheduler::stored::NodeRecord& node, absl::string_view name) {
+  const bool has_same_id = node.refused_host_id() == node.host_id();
+  if (has_same_id && !scheduler::HasRefusedClone(node)) {
+    return absl::StrCat("host ", node.host_id(),
+                        " is refused, because its network cards have changed; if it is the same "
+                        "host, run blixardctl node rebind ",
+                        name, "; if it is a clone, rename it");
+  }
+  return absl::StrCat("host ", node.refused_host_id(), has_same_id ? " on other hardware" : "",
+                      " is refused; rename it, or if it replaces ",
+                      has_same_id ? "the original" : "host " + node.host_id(),
+                      ", run blixardctl node rebind ", name);
+}
+
 }  // namespace
 
 void AddOwnershipProblems(const scheduler::ClusterState& state, scheduler::NodeId node,
@@ -48,11 +62,7 @@ void AddOwnershipProblems(const scheduler::ClusterState& state, scheduler::NodeI
   }
   if (!stopped.empty()) list.Add(v1::Problem::STOPPED_UNKNOWN_GUESTS, name, ListGuestIds(stopped));
   if (!scheduler::FindRefusedHost(record, state.EstimateTime().value).empty()) {
-    list.Add(v1::Problem::CONTESTED_NODE, name,
-             absl::StrCat("host ", record.refused_host_id(),
-                          record.refused_host_id() == record.host_id() ? " on other hardware" : "",
-                          " is refused; rename it, or if it replaces host ", record.host_id(),
-                          ", run blixardctl node rebind ", name));
+    list.Add(v1::Problem::CONTESTED_NODE, name, ExplainRefusedHost(record, name));
   }
 }
 

@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "rpc/monitoring/detection_problems.h"
 #include "rpc/monitoring/ownership_problems.h"
+#include "rpc/monitoring/restore_problems.h"
 #include "rpc/monitoring/unabsorbed_losses.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
@@ -100,6 +101,7 @@ class ProblemScan {
     const scheduler::Fleet& fleet = state.ledger().fleet();
     if (HasMassFailure(state)) list_.Add(Problem::MASS_FAILURE);
     AddReplicaNotes(state, list_);
+    AddHeldRequests(state, list_);
     if (state.lifecycle().cluster().fencing_paused()) list_.Add(Problem::FENCING_PAUSED);
     const auto is_exhausted = [&](size_t dimension) {
       return fleet.failover_reserve(dimension).free < fleet.failover_reserve(dimension).reserved;
@@ -139,6 +141,7 @@ class ProblemScan {
     if (index.unhealthy.contains(id))
       list_.Add(Problem::UNHEALTHY_NODE, name, scheduler::ProblemOf(record));
     AddOwnershipProblems(state, node, list_);
+    AddRestoreProblems(state, node, list_);
   }
 
   bool CheckNodes(const ClusterState& state) {

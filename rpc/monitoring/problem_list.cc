@@ -10,7 +10,10 @@ namespace {
 
 using v1::Problem;
 
-constexpr int kMaxSubjects = 100;
+// After a held restore, the subjects are the operator's work list.
+int MaxSubjectsOf(Problem::Kind kind) {
+  return kind >= Problem::UNCONFIRMED_NODE && kind <= Problem::ADOPTABLE_GUEST ? 1000 : 100;
+}
 
 // Those that end in a space are followed by their count.
 absl::string_view SummaryOf(Problem::Kind kind) {
@@ -61,7 +64,13 @@ absl::string_view SummaryOf(Problem::Kind kind) {
     case Problem::STOPPED_UNKNOWN_GUESTS:
       return "Nodes that have stopped unknown guests: ";
     case Problem::CONTESTED_NODE:
-      return "Nodes whose name a second host uses: ";
+      return "Nodes that refuse a changed or second host: ";
+    case Problem::UNCONFIRMED_NODE:
+      return "Unconfirmed nodes, which are not fenced automatically: ";
+    case Problem::UNCONFIRMED_VM:
+      return "Unconfirmed VMs, which are not started, stopped or moved: ";
+    case Problem::ADOPTABLE_GUEST:
+      return "Guests that can be adopted: ";
     case Problem::DOWN_VM:
       return "VMs that should run and do not: ";
     case Problem::MISPLACED_VM:
@@ -87,7 +96,7 @@ void ProblemList::Add(Problem::Kind kind, absl::string_view name, absl::string_v
                       absl::string_view tenant) {
   Problem& problem = problems_[kind];
   problem.set_count(problem.count() + 1);
-  if (name.empty() || problem.subjects_size() == kMaxSubjects) return;
+  if (name.empty() || problem.subjects_size() == MaxSubjectsOf(kind)) return;
   Problem::Subject& subject = *problem.add_subjects();
   subject.set_tenant(std::string(tenant));
   subject.set_name(std::string(name));

@@ -10,7 +10,9 @@
 namespace blixard::rpc {
 
 // Whether the kind needs no action, so that it must not fail a health check or raise an alert.
-inline bool IsNotice(int kind) { return kind == v1::Problem::STOPPED_UNKNOWN_GUESTS; }
+inline bool IsNotice(int kind) {
+  return kind == v1::Problem::STOPPED_UNKNOWN_GUESTS || kind == v1::Problem::ADOPTABLE_GUEST;
+}
 
 class ProblemList {
  public:

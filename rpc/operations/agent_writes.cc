@@ -15,6 +15,7 @@
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/short_text.h"
 #include "scheduler/replicated/store/ownership.h"
+#include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::rpc {
 namespace {
@@ -111,6 +112,9 @@ void TranslateUnknownGuests(const v1::ReportGuestsRequest& message,
     guest.set_owner_id(reported.owner_id().substr(0, kMaxMarkBytes));
     guest.set_stopped(reported.stopped());
     guest.set_generation(reported.generation());
+    scheduler::SetResources(scheduler::ResourcesOf(reported.resources()), guest);
+    if (scheduler::IsValidName(reported.template_name()))
+      guest.set_template_name(reported.template_name());
   }
 }
 
@@ -123,6 +127,8 @@ absl::Status Translate(const v1::JoinNodeRequest& message, LifecycleWrite& write
   write.command.set_host_id(message.host_id());
   *write.command.mutable_hardware_ids() = message.hardware_ids();
   write.command.set_checks_owner(message.checks_owner());
+  write.command.set_former_incarnation(message.former_incarnation());
+  write.command.set_former_registration(message.former_registration());
   if (message.has_host()) TranslateHost(message.host(), write.command);
   return scheduler::ValidateHost(scheduler::HostIdentityOf(message));
 }

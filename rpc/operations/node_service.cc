@@ -30,6 +30,7 @@
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/ownership.h"
+#include "scheduler/replicated/store/rewinds.h"
 
 namespace blixard::rpc {
 namespace {
@@ -40,9 +41,9 @@ constexpr uint32_t kMaxWaitSeconds = 300;
 grpc::Status OtherHostStatus(absl::string_view node) {
   return ToGrpcStatus(absl::FailedPreconditionError(
       absl::StrCat("node \"", node,
-                   "\" is bound to another host, which may run its VMs; give this host a name of "
-                   "its own, or if it replaces that host, run blixardctl node rebind ",
-                   node)));
+                   "\" is bound to another host, which may run its VMs; if only the network cards "
+                   "have changed, or this host replaces that one, run blixardctl node rebind ",
+                   node, "; otherwise give this host a name of its own")));
 }
 
 bool IsBoundToOtherHost(const scheduler::PlacementStateMachine& machine,
@@ -61,6 +62,18 @@ uint32_t LeaseSecondsOf(const scheduler::PlacementStateMachine& machine) {
   });
 }
 
+void AddRegistration(const scheduler::ClusterState& state, const scheduler::Request& request,
+                     v1::JoinNodeResponse& response) {
+  const scheduler::Fleet& fleet = state.ledger().fleet();
+  if (const scheduler::NodeId node = fleet.Find(request.name); node != scheduler::kNoNode)
+    return response.set_registration(static_cast<uint64_t>(fleet.registration(node)));
+  scheduler::stored::LifecycleRequest join;
+  response.set_register_again(
+      response.incarnation() == 0 &&
+      join.ParseFromArray(request.body.data(), static_cast<int>(request.body.size())) &&
+      scheduler::IsLostNode(state.lifecycle(), join));
+}
+
 template <class Response>
 grpc::Status AnswerWrite(absl::string_view bytes, const scheduler::Request& request,
                          [[maybe_unused]] const scheduler::PlacementStateMachine& machine,
@@ -72,6 +85,10 @@ grpc::Status AnswerWrite(absl::string_view bytes, const scheduler::Request& requ
     auto& response = static_cast<Response&>(*message);
     response.set_incarnation(outcome.created_id());
     response.set_lease_seconds(LeaseSecondsOf(machine));
+    machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
+      AddRegistration(state, request, response);
+    });
+    if (response.register_again()) return grpc::Status::OK;
   }
   return status;
 }

@@ -13,6 +13,7 @@
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/ownership.h"
+#include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::rpc {
 namespace {
@@ -64,6 +65,9 @@ void AddUnknownGuests(const scheduler::ClusterState& state, v1::Node& node) {
     guest.set_stopped(stored.stopped());
     guest.set_generation(stored.generation());
     guest.set_foreign(scheduler::IsForeignMark(table, stored.owner_id()));
+    if (stored.vcpu_milli() != 0)
+      scheduler::SetResources(scheduler::ResourcesOf(stored), *guest.mutable_resources());
+    if (!stored.template_name().empty()) guest.set_template_name(ValidText(stored.template_name()));
   }
 }
 
@@ -83,6 +87,7 @@ void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm) {
   if (!found->message.empty()) status.set_message(ValidText(found->message));
   if (!found->target.empty()) status.set_target(found->target);
   AddGuest(*found, vm.vm_id(), status);
+  if (scheduler::IsUnconfirmed(state.lifecycle().vm(vm.vm_id()))) status.set_unconfirmed(true);
   const scheduler::stored::DiskReport& disks = state.lifecycle().disks(vm.vm_id()).report();
   if (disks.has_size_gib()) status.mutable_disks()->set_size_gib(disks.size_gib());
   if (disks.has_local()) status.mutable_disks()->set_local(disks.local());

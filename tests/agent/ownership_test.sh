@@ -154,6 +154,7 @@ rebind() {
   stop "$first"
   expect 0 "bound to host" "$ctl" node rebind a
   eventually "vm unblock" vm get web
+  expect 0 "missing, blocked" "$ctl" vm list
   expect 0 "" "$ctl" vm unblock web
   eventually "no problems" cluster problems
 }

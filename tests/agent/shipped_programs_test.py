@@ -80,7 +80,7 @@ class ShippedProgramsTest(unittest.TestCase):
     def test_only_a_vm_that_may_claim_gets_an_unmarked_disk(self) -> None:
         self.call(OLD_PREPARE)
         before = self.files()
-        self.call(PREPARE, "not made for this VM")
+        self.call(PREPARE, "not made for this VM; if it is this VM's, run: echo")
         self.call(RELEASE)
         self.call(PREPARE, MAY_CLAIM="true", OWNER_ID="")
         self.assertEqual(self.files(), before)

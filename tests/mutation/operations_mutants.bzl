@@ -21,8 +21,8 @@ OPERATIONS_MUTANTS = [
         "kM1AbortSkipsTheSource",
         "an aborted transfer ends without the source's report",
         "lifecycle/controllers:migration.cc",
-        "if (phase == Migration::TRANSFER) return Enter(",
-        "if (phase == Migration::TRANSFER && !BUG) return Enter(",
+        "if (guest.record.migration().phase() == Migration::TRANSFER)",
+        "if (guest.record.migration().phase() == Migration::TRANSFER && !BUG)",
     ),
     _mutant(
         "kM2SilenceEndsMigration",
@@ -421,8 +421,8 @@ OPERATIONS_MUTANTS = [
         "kG1ReusesVmIds",
         "a restored cluster gives a new VM the ID, and so the disk, of a lost one",
         "store:cluster_state.cc",
-        "next_vm_id_ = VmId{follows_clock",
-        "if (!BUG) next_vm_id_ = VmId{follows_clock",
+        "next_vm_id_ = skipped",
+        "if (!BUG) next_vm_id_ = skipped",
         test = _GUARANTEES,
     ),
     _mutant(

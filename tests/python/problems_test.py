@@ -63,6 +63,19 @@ class ProblemsTest(ClusterTest):
         self.assertNotEqual(join(2), 0)
         self.ctl("node get a", "host refused", "rebound")
 
+    def test_changed_network_cards(self):
+        def join(card):
+            request = v1.JoinNodeRequest(request_id={"client_id": 8, "sequence": card}, node="a", host_id="machine",
+                                         hardware_ids=[card], checks_owner=True)
+            self.call(self.addresses[0], "Nodes/JoinNode", request, v1.JoinNodeResponse)
+
+        eventually(lambda: self.client.get_feature_level() >= 6)
+        self.client.create_vm(name="v", resources=SMALL, node="a")
+        join(1)
+        with self.assertRaisesRegex(grpc.RpcError, "network cards"):
+            join(2)
+        self.expect("CONTESTED_NODE", "cards have changed; if it is the same host, run blixardctl node rebind a")
+
     def test_overfull_node(self):
         self.expect_none()
         self.ctl("vm import -", stdin="name,node,vcpu,memory\nbig,a,4.5,5\n")

@@ -147,9 +147,12 @@ std::string DescribeState(const v1::Vm& vm) {
   if (guest.pause() != v1::GuestStatus::NOT_PAUSED &&
       vm.status().observed() == v1::VM_STATE_RUNNING)
     text = guest.pause() == v1::GuestStatus::SUSPENDED ? "suspended" : "paused";
+  if (!guest.departure().empty() && vm.status().observed() == v1::VM_STATE_RUNNING)
+    text = "missing";
   if (!vm.status().unblocked() && !(guest.changed_disks().empty() && guest.departure().empty()))
     text += ", blocked";
   if (vm.status().stopped_by_drain()) text += " for a drain";
+  if (vm.status().unconfirmed()) text += ", unconfirmed";
   if (vm.status().target().empty()) return text;
   const bool has_begun = vm.status().observed() == v1::VM_STATE_MIGRATING;
   return absl::StrCat(text, has_begun ? " to " : ", will migrate to ", vm.status().target(),

@@ -100,7 +100,11 @@ absl::Status Unblock(const LifecycleFlags& flags, const CommandContext& context)
     const auto found = FindVm(flags.vm, context);
     if (!found.ok()) return found.status();
     context.Expect(PreconditionOf(found->vm()));
+    const std::string enforced = found->vm().status().unconfirmed()
+                                     ? "will be started or stopped as its record says, and "
+                                     : "";
     absl::Status wanted = flags.vm.confirmation.Ask(flags.Say(
+        enforced +
         "may then start without the disk changes, firmware variables and TPM state on its host"));
     if (!wanted.ok()) return wanted;
   }
@@ -244,9 +248,11 @@ void AddVmLifecycle(CLI::App& vm, CommandContext& context) {
   add("pin", "Keep a VM on its node",
       "A pinned VM is never migrated, preempted or restarted elsewhere.\n\n", Pin<true>);
   add("unpin", "Allow a pinned VM to move again", "", Pin<false>);
-  flags->vm.confirmation.AddTo(add(
-      "unblock", "Let a VM start and move without the state that only its host has",
-      "This can lose data, or make the VM run twice; vm get says what is at stake.\n\n", Unblock));
+  flags->vm.confirmation.AddTo(
+      add("unblock", "Let a VM start and move without the state that only its host has",
+          "This can lose data, or make the VM run twice; vm get says what is at stake. After "
+          "backup restore --hold, it also accepts the record of an unconfirmed VM as it is.\n\n",
+          Unblock));
   CLI::App& set_template = add("set-template", "Give a template to a stopped VM that has none", "",
                                SetTemplate, Targets::Use::kOne);
   set_template.add_option("template", flags->template_name, "Name of the template")->required();

@@ -68,6 +68,36 @@ absl::Status SubmitAdoption(v1::CreateVmRequest request, const VmFlags& flags,
   return SubmitVms(context, flags.submit, batch, false);
 }
 
+// Without a size, takes that and the template from the report of the guest's agent.
+absl::Status CompleteAdoption(const CommandContext& context, VmFlags& flags) {
+  ResourceFlags& size = flags.resources;
+  if (size.vcpu && size.memory_gib) return absl::OkStatus();
+  const uint64_t id = flags.submit.guest_id;
+  if (id == 0 || size.vcpu || size.memory_gib)
+    return absl::InvalidArgumentError(size.vcpu ? "--memory-gib is required"
+                                                : "--vcpu is required");
+  v1::GetNodeRequest request;
+  request.set_name(flags.node);
+  const auto found = context.Ask(request);
+  if (!found.ok()) return found.status();
+  const auto& guests = found->node().status().unknown_guests();
+  const auto guest = std::ranges::find(guests, id, &v1::UnknownGuest::vm_id);
+  if (guest == guests.end() || !guest->has_resources()) {
+    return absl::InvalidArgumentError(
+        fmt::format("node \"{}\" reports no size of an unknown guest with VM ID {}; check the ID "
+                    "with blixardctl node get, or set --vcpu and --memory-gib",
+                    flags.node, id));
+  }
+  size.vcpu = guest->resources().vcpu_milli() / 1000.0;
+  size.memory_gib = guest->resources().memory_mib() / 1024.0;
+  if (!size.disk_gib) size.disk_gib = guest->resources().disk_gib();
+  v1::VmOptions& options = flags.submit.options;
+  if (options.template_name().empty()) options.set_template_name(guest->template_name());
+  if (!options.template_name().empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      fmt::format("the template of the guest with VM ID {} is unknown; set --template", id));
+}
+
 // Overrides `size` with VCPU:MEMORY[:DISK], whose parts have the syntax of the size flags.
 absl::StatusOr<ResourceFlags> ParseSize(absl::string_view text, ResourceFlags size) {
   const std::vector<std::string> parts = absl::StrSplit(text, ':');
@@ -184,6 +214,7 @@ absl::Status CreateVm(const VmFlags& flags, const CommandContext& context) {
 
 absl::Status AdoptVm(const VmFlags& flags, const CommandContext& context) {
   VmFlags implied = flags;
+  if (absl::Status sized = CompleteAdoption(context, implied); !sized.ok()) return sized;
   if (flags.needs.numa_cells == 0)
     implied.needs.numa_cells = static_cast<uint32_t>(flags.on_cells.size());
   if (flags.needs.gpus == 0) implied.needs.gpus = static_cast<double>(flags.on_gpus.size());
@@ -196,7 +227,7 @@ absl::Status AdoptVm(const VmFlags& flags, const CommandContext& context) {
     if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
   }
   const auto send = [&] {
-    return (flags.submit.any() ? SubmitAdoption : SendCreate)(request, flags, context);
+    return (flags.submit.any() ? SubmitAdoption : SendCreate)(request, implied, context);
   };
   return flags.needs.groups.empty() ? send() : WarnOfViolations(context, flags.tenant, send);
 }

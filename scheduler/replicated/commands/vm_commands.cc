@@ -17,9 +17,12 @@
 #include "scheduler/replicated/lifecycle/controllers/protection.h"
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
 #include "scheduler/replicated/lifecycle/controllers/submission.h"
+#include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/editor/restore.h"
+#include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
 
@@ -106,6 +109,43 @@ Result KeepRunning(Editor& editor, PlacedVmRecord& guest) {
   return {};
 }
 
+// An explicit start ends the doubt whether the VM has run since the backup, once no host has a
+// trace of it. Returns whether it has.
+bool EndDoubtOfFirstRun(const Editor& editor, PlacedVmRecord& guest) {
+  if (!lifecycle::IsFirstRunInDoubt(guest.record) || !lifecycle::HaveAllHostsReported(editor) ||
+      lifecycle::FindStrayCopy(editor.table(), guest.id()) != kNoNode)
+    return false;
+  guest.record.clear_status();
+  guest.record.clear_unblocked();
+  return true;
+}
+
+// An operator decides the state of an unconfirmed VM only once it is known where its guest is.
+Result CheckGuestIsFound(const Editor& editor, const PlacedVmRecord& guest) {
+  using lifecycle::Finding;
+  if (!IsUnconfirmed(guest.record)) return {};
+  const Finding::Kind found = lifecycle::FindGuest(editor.table(), guest.id()).kind;
+  const bool is_open = editor.table().is_restoring() || found == Finding::kUnreported ||
+                       found == Finding::kRunningElsewhere || found == Finding::kSeveralCopies;
+  if (!is_open || found == Finding::kRunning) return {};
+  return Refuse(OutcomeCode::kUnsuitable, "VM \"", guest.record.name(), "\" is unconfirmed: ",
+                lifecycle::ExplainUnconfirmed(editor.table(), editor.fleet(), guest.id()));
+}
+
+Result SetUnconfirmedState(Editor& editor, PlacedVmRecord& guest) {
+  stored::VmRecord& record = guest.record;
+  if (Result found = CheckGuestIsFound(editor, guest); !found.ok()) return found;
+  record.set_stopped(editor.command().set_stopped());
+  if (!record.stopped() &&
+      (record.parked() || !lifecycle::IsFoundRunning(editor.table(), record))) {
+    if (Result allowed = CheckUnblocked(record); !allowed.ok()) return allowed;
+    if (Result reached = CheckReachesDisks(editor, guest); !reached.ok()) return reached;
+  }
+  lifecycle::ConfirmRecord(editor.table(), record);
+  editor.Put(guest);
+  return {};
+}
+
 Result CheckHost(const Editor& editor, const PlacedVmRecord& changed,
                  const lifecycle::HostNeeds& needs) {
   const std::string lack = lifecycle::FindLack(editor.table(), changed.vm.node, needs);
@@ -170,12 +210,14 @@ Result SetVmState(Editor& editor) {
                            [&](stored::Submission& request) { request.set_stopped(stops); });
   }
   stored::VmRecord& record = guest->record;
+  const bool was_in_doubt = !stops && EndDoubtOfFirstRun(editor, *guest);
+  if (IsUnconfirmed(record)) return SetUnconfirmedState(editor, *guest);
   if (stops && record.presumed_ended()) {
     record.clear_presumed_ended();
     editor.Put(*guest);
   }
   // Starting a failed VM skips its backoff.
-  if (record.stopped() == stops && record.observed() != stored::VM_FAILED)
+  if (record.stopped() == stops && record.observed() != stored::VM_FAILED && !was_in_doubt)
     return stops ? Result{} : KeepRunning(editor, *guest);
   if (Result allowed = stops ? Result{} : CheckUnblocked(record); !allowed.ok()) return allowed;
   if (Result reached = stops ? Result{} : CheckReachesDisks(editor, *guest); !reached.ok())
@@ -201,6 +243,8 @@ Result RestartVm(Editor& editor) {
     return Refuse(OutcomeCode::kUnsuitable, "cannot restart VM \"", record.name(),
                   "\" while it is being migrated or preempted");
   }
+  if (Result found = CheckGuestIsFound(editor, *guest); !found.ok()) return found;
+  EndDoubtOfFirstRun(editor, *guest);
   if (Result allowed = CheckUnblocked(record); !allowed.ok()) return allowed;
   if (HasAgent(editor.table().node(guest->vm.node)) && record.options().template_name().empty())
     return Refuse(OutcomeCode::kUnsuitable, "VM \"", record.name(),
@@ -212,6 +256,7 @@ Result RestartVm(Editor& editor) {
   if (Result reached = CheckReachesDisks(editor, *guest); !reached.ok()) return reached;
   if (record.restarting()) return {};
   record.clear_stopped();
+  record.clear_unconfirmed();
   record.set_restarting(true);
   Reorder(editor, *guest);
   return {};
@@ -270,9 +315,11 @@ Result SetVmTemplate(Editor& editor) {
 Result UnblockVm(Editor& editor) {
   std::optional<PlacedVmRecord> guest = editor.FindPlacedVm(KeyOfRequest(editor));
   if (!guest) return RefuseUnplacedVm(editor);
-  if (!guest->record.unblocked() && !IsTiedToNode(guest->record))
-    return Refuse(OutcomeCode::kUnsuitable, "nothing blocks VM \"", guest->record.name(), "\"");
-  guest->record.set_unblocked(true);
+  stored::VmRecord& record = guest->record;
+  if (IsTiedToNode(record)) record.set_unblocked(true);
+  if (!record.unblocked() && !IsUnconfirmed(record))
+    return Refuse(OutcomeCode::kUnsuitable, "nothing blocks VM \"", record.name(), "\"");
+  if (IsUnconfirmed(record)) lifecycle::ConfirmRecord(editor.table(), record);
   editor.Put(*guest);
   return {};
 }

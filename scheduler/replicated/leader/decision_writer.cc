@@ -11,6 +11,7 @@
 #include "scheduler/replicated/lifecycle/controllers/controllers.h"
 #include "scheduler/replicated/planned/group_binding.h"
 #include "scheduler/replicated/store/record_fields.h"
+#include "scheduler/replicated/store/rewinds.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -30,6 +31,15 @@ void LogRequest(const Command& request, stored::Decision& decision) {
   SetText(request.name, decision.mutable_name());
 }
 
+void SkipLostNumbers(raft::Term term, PlannedState& state, stored::EntryHeader& header) {
+  const auto& clock = state.options().unix_ms;
+  PlanSkip(state.lifecycle(), term, clock ? clock() : 0, header);
+  const stored::Record record =
+      SkipRecordIds(state.lifecycle(), state.ledger().fleet().last_registration(), header);
+  state.SkipNumbers(
+      std::make_shared<LifecycleRecord>(LifecycleRecord{record.SerializeAsString(), record}));
+}
+
 }  // namespace
 
 struct DecisionWriter::Buffers {
@@ -47,11 +57,16 @@ DecisionWriter::DecisionWriter(PlannedState& state, lifecycle::Controllers& cont
 
 DecisionWriter::~DecisionWriter() = default;
 
-size_t DecisionWriter::Plan(absl::Span<const absl::string_view> requests, memory::Buffer& payload) {
+size_t DecisionWriter::Plan(raft::Term term, absl::Span<const absl::string_view> requests,
+                            memory::Buffer& payload) {
   stored::EntryHeader header;
   header.set_time(static_cast<uint32_t>(state_.time().value));
   header.set_generation(state_.AdvanceGeneration());
   header.set_level(state_.level());
+  if (IsSkipDue(state_.lifecycle(), state_.level(), term)) {
+    SkipLostNumbers(term, state_, header);
+    controllers_.Reset(term);
+  }
   BeginEntry(header, payload);
   stored::Decision& decision = buffers_->decision;
   size_t taken = 0;

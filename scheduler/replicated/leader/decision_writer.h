@@ -28,7 +28,8 @@ class DecisionWriter {
   ~DecisionWriter();
 
   // As raft::Planner::Plan, after PlannedState::BeginEntry.
-  size_t Plan(absl::Span<const absl::string_view> requests, memory::Buffer& payload);
+  size_t Plan(raft::Term term, absl::Span<const absl::string_view> requests,
+              memory::Buffer& payload);
 
  private:
   struct Buffers;

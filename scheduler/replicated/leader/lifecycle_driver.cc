@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/node_failures.h"
 
@@ -325,7 +326,7 @@ bool LifecycleDriver::IsFenceDue(const ClusterState& state, NodeId node, Time no
   const stored::NodeRecord& record = state.lifecycle().node(node);
   if (StateOf(record) != NodeState::kSilent) return false;
   Time& exempt_at = fence_times_[node].exempt_at;
-  if (record.fencing_paused() ||
+  if (record.fencing_paused() || lifecycle::IsNodeUnconfirmed(state.lifecycle(), node) ||
       IsEmptyInMaintenance(state.ledger().fleet(), state.lifecycle(), node))
     exempt_at = now;
   const FailureDetector::Duration wait = 2 * detector_.length();

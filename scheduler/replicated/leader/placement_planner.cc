@@ -8,6 +8,7 @@
 #include "scheduler/replicated/leader/sandbox.h"
 #include "scheduler/replicated/lifecycle/controllers/controllers.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
+#include "scheduler/replicated/store/rewinds.h"
 #include "scheduler/search/memory_limit.h"
 
 namespace blixard::scheduler {
@@ -58,7 +59,7 @@ size_t PlacementPlanner::Plan(raft::LogIndex index, absl::Span<const absl::strin
     planned_.AdvanceTo(clock_.Now());
   }
   const size_t taken = HasRecords(planned_.level())
-                           ? decisions_.Plan(requests, payload)
+                           ? decisions_.Plan(term_, requests, payload)
                            : planned_.Plan(requests, budget_, max_remembered_, payload);
   planned_.engine().index.Sync();  // so that no placement pays for a backlog of other changes
   return taken;
@@ -81,11 +82,12 @@ void PlacementPlanner::TakeRefresh() const {
 PlacementPlanner::ControllerStatus PlacementPlanner::GetControllerStatus() const {
   const std::lock_guard lock(mutex_);
   const raft::LogTime now = clock_.runs() ? clock_.Now() : planned_.time();
-  return {
-      .term = term_,
-      .has_work = controllers_->HasWork(now) || (must_refresh_.load() && !controllers_->IsIdle()),
-      .has_backlog = controllers_->HasBacklog(now),
-      .now = now};
+  return {.term = term_,
+          .has_work = controllers_->HasWork(now) ||
+                      (must_refresh_.load() && !controllers_->IsIdle()) ||
+                      IsSkipDue(planned_.lifecycle(), planned_.level(), term_),
+          .has_backlog = controllers_->HasBacklog(now),
+          .now = now};
 }
 
 std::optional<Prediction> PlacementPlanner::DryRun(const Request& request,

@@ -12,6 +12,7 @@
 #include "scheduler/replicated/machine/apply_changes.h"
 #include "scheduler/replicated/store/record_fields.h"
 #include "scheduler/replicated/store/retried_batch.h"
+#include "scheduler/replicated/store/rewinds.h"
 #include "scheduler/replicated/store/shown_node.h"
 
 namespace blixard::scheduler {
@@ -101,6 +102,15 @@ std::optional<Outcome> ApplyDecision(const stored::Decision& decision, ClusterSt
   return outcome;
 }
 
+bool SkipAhead(const stored::EntryHeader& header, ClusterState& state) {
+  const stored::Record record =
+      SkipRecordIds(state.lifecycle(), state.ledger().fleet().last_registration(), header);
+  if (header.skip_to() > kMaxSkippedId || !state.PutRecord(record.SerializeAsString()))
+    return false;
+  state.SkipNumbers({});
+  return true;
+}
+
 }  // namespace
 
 struct EntryApplier::Buffers {
@@ -124,7 +134,7 @@ absl::Status EntryApplier::Apply(raft::LogIndex index, absl::string_view payload
   state.RaiseTo(std::max(header.level(), 2U));
   state.AdvanceTo(raft::LogTime{header.time()});
   const bool is_for_this_state = header.generation() == state.generation();
-  bool holds = is_for_this_state;
+  bool holds = is_for_this_state && (header.skip_to() == 0 || SkipAhead(header, state));
   while (reader.HasNext()) {
     if (!reader.Next(decision) || !IsWellFormed(decision)) {
       return absl::DataLossError("the entry has a malformed decision");

@@ -9,6 +9,7 @@
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/planned/savepoint.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
+#include "scheduler/replicated/store/rewinds.h"
 #include "scheduler/replicated/store/shown_node.h"
 
 namespace blixard::scheduler {
@@ -204,7 +205,7 @@ auto PlannedState::ReadVms(const Visit& visit) const {
 }
 
 std::optional<VmPlacement> PlannedState::ReadApplied(const VmKey& key,
-                                                     TextNumber VmTexts::* text) const {
+                                                     TextNumber VmTexts::*text) const {
   return ReadVms([&](const VmTable& vms, const SharedTexts& texts) -> std::optional<VmPlacement> {
     const uint32_t slot = FindSlot(vms, texts, key);
     if (slot == VmTable::kNoSlot) return std::nullopt;
@@ -344,6 +345,15 @@ void PlannedState::AddVm(const VmKey& key, const KnownVm& vm) {
   SetVm(key, vm);
   if (vm.id == next_vm_id_) next_vm_id_ = VmId{static_cast<uint64_t>(next_vm_id_) + 1};
   ++vm_count_;
+}
+
+void PlannedState::SkipNumbers(SharedRecord cluster) {
+  ReplaceRecord(RecordKind::kCluster, 0, std::move(cluster));
+  const ClusterCounters skipped = SkipCounters(
+      {.next_vm_id = next_vm_id_, .last_registration = ledger_.fleet().last_registration()},
+      lifecycle_->cluster().generation_base());
+  next_vm_id_ = skipped.next_vm_id;
+  ledger_.RestoreLastRegistration(skipped.last_registration);
 }
 
 void PlannedState::UndoAddVm(const VmKey& key) {

@@ -162,6 +162,8 @@ class PlannedState {
   Engine& engine() { return *engine_; }
   size_t vm_count() const { return vm_count_; }
   VmId next_vm_id() const { return next_vm_id_; }
+  // After a forced quorum (store/rewinds.h). `cluster` is the new record of the cluster.
+  void SkipNumbers(std::shared_ptr<const LifecycleRecord> cluster);
   RegistrationId last_known_by_row() const { return last_known_by_row_; }
   const ClusterLimits& limits() const { return limits_; }
   SpecCache& specs() const { return specs_; }
@@ -213,7 +215,7 @@ class PlannedState {
   template <class Visit>
   auto ReadVms(const Visit& visit) const;
   // Also reads one of the VM's texts into text_.
-  std::optional<VmPlacement> ReadApplied(const VmKey& key, TextNumber VmTexts::* text) const;
+  std::optional<VmPlacement> ReadApplied(const VmKey& key, TextNumber VmTexts::*text) const;
   // Reuses the capacity of `candidates`.
   void ForEachVmOn(NodeId node, std::vector<VmName>& candidates,
                    absl::FunctionRef<void(const VmKey&, const KnownVm&)> visit) const;

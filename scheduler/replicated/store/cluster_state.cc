@@ -10,7 +10,7 @@
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/store/change_details.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
-#include "scheduler/replicated/store/ownership.h"
+#include "scheduler/replicated/store/rewinds.h"
 #include "scheduler/replicated/store/shown_node.h"
 #include "scheduler/replicated/store/state_elements.h"
 #include "scheduler/replicated/store/state_rows.h"
@@ -306,16 +306,11 @@ void ClusterState::RestoreCounters(const ClusterCounters& counters) {
 }
 
 void ClusterState::SkipNumbers(raft::LogIndex first_index) {
-  constexpr uint64_t kNodes = uint64_t{1} << 24;  // their numbers have 32 bits
-  // Agents name disks by VM ID, so two restores of one backup must differ too, as their bases do.
-  // A fixed gap would outrun the clock, and so be the same for all restores of the next 12 hours.
-  const auto next = static_cast<uint64_t>(next_vm_id_);
-  const uint64_t base = std::max(first_index.value, lifecycle_->cluster().generation_base());
-  const bool follows_clock = next >= kVmIdsSkippedByRestore && base > next;
-  next_vm_id_ = VmId{follows_clock ? base : std::max(next + kVmIdsSkippedByRestore, base)};
-  const uint64_t last = static_cast<uint64_t>(ledger_.fleet().last_registration());
-  ledger_.RestoreLastRegistration(
-      RegistrationId{std::min(last + kNodes, std::max<uint64_t>(last, UINT32_MAX - kNodes))});
+  const ClusterCounters skipped = SkipCounters(
+      {.next_vm_id = next_vm_id_, .last_registration = ledger_.fleet().last_registration()},
+      std::max(first_index.value, lifecycle_->cluster().generation_base()));
+  next_vm_id_ = skipped.next_vm_id;
+  ledger_.RestoreLastRegistration(skipped.last_registration);
 }
 
 absl::Status ClusterState::RestoreDefinition(const DefinitionKey& key,

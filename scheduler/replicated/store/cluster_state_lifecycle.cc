@@ -111,9 +111,11 @@ void ClusterState::PublishRecord(const stored::Record& before, const stored::Rec
     }
     publish_node(after.vm().migration().target());
   } else if (after.has_cluster()) {
-    // Every listing of assignments has the owner IDs.
+    // Every listing of assignments has the owner IDs and the generations.
     if (lifecycle_->index().agents > 0 &&
-        before.cluster().owner().SerializeAsString() != after.cluster().owner().SerializeAsString())
+        (before.cluster().generation_base() != after.cluster().generation_base() ||
+         before.cluster().owner().SerializeAsString() !=
+             after.cluster().owner().SerializeAsString()))
       feed_->Add({.kind = StateChange::Kind::kNodeStatus});
   } else if (before.disks().node_gib() != after.disks().node_gib()) {
     publish_node((after.has_disks() ? after : before).disks().node());

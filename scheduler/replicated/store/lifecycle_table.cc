@@ -107,6 +107,9 @@ struct Indexer {
     if (node.awaits_report()) List(index.awaiting_report);
     if (node.second_report() != stored::NodeRecord::NOT_DUE) List(index.awaiting_second_report);
     for (const uint64_t vm : node.unknown_vms()) List(index.nodes_by_unknown_vm, vm);
+    for (const stored::UnknownGuest& guest : node.unknown_guests()) {
+      if (guest.stopped()) List(index.nodes_by_stopped_guest, guest.vm());
+    }
   }
 
   void Visit(const stored::VmRecord& vm) const {
@@ -115,6 +118,7 @@ struct Indexer {
     if (vm.cpu() != 0 && (index.cpu_references[vm.cpu()] += sign) == 0)
       index.cpu_references.erase(vm.cpu());
     if (vm.parked()) List(index.parked_by_node, NodeId{vm.node()});
+    if (IsUnconfirmed(vm)) List(index.unconfirmed_by_node, NodeId{vm.node()});
     if (IsPaused(vm)) index.paused_vms += sign;
     if (IsBlocked(vm)) index.blocked_vms += sign;
     if (!vm.warning().empty()) index.warned_vms += sign;

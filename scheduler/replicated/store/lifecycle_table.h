@@ -2,6 +2,7 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_STORE_LIFECYCLE_TABLE_H_
 #define BLIXARD_SCHEDULER_REPLICATED_STORE_LIFECYCLE_TABLE_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -44,6 +45,7 @@ struct LifecycleIndexes {
   std::set<uint64_t> unhealthy{};
   std::set<uint64_t> overloaded{};
   IdIndex<uint64_t> nodes_by_unknown_vm{};
+  IdIndex<uint64_t> nodes_by_stopped_guest{};  // without an assignment
   int64_t hosts = 0;
   Counts preparing_hosts{};                // by template
   IdIndex<std::string> releasing_hosts{};  // likewise
@@ -58,6 +60,7 @@ struct LifecycleIndexes {
   std::set<uint64_t> booting_vms{};
   IdIndex<uint64_t> victims_by_operation{};
   IdIndex<NodeId> parked_by_node{};
+  IdIndex<NodeId> unconfirmed_by_node{};
   absl::flat_hash_map<std::string, uint64_t> cpus_by_features{};
   absl::flat_hash_map<uint64_t, int64_t> cpu_references{};
   int64_t paused_vms = 0;
@@ -193,6 +196,14 @@ inline bool IsBooked(const stored::Hold& hold) {
 }
 inline uint64_t GenerationOf(const LifecycleTable& table, const stored::VmRecord& vm) {
   return table.cluster().generation_base() + vm.generation() + 1;
+}
+// Of the order to remove a guest. A forced quorum raises the base above the stored one.
+inline uint64_t GenerationOf(const LifecycleTable& table, const stored::Hold& termination) {
+  return std::max(termination.generation(), table.cluster().generation_base());
+}
+// After a held restore (lifecycle/editor/unconfirmed.h).
+inline bool IsUnconfirmed(const stored::VmRecord& vm) {
+  return vm.unconfirmed() != stored::VmRecord::CONFIRMED;
 }
 inline bool IsAtRest(const stored::VmRecord& vm) {
   return vm.observed() == stored::VM_STOPPED || vm.observed() == stored::VM_FAILED;

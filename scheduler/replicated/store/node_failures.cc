@@ -12,8 +12,10 @@ bool IsEmptyInMaintenance(const Fleet& fleet, const LifecycleTable& table, NodeI
     idle += IsBooked(table.hold(id)) && !IsForGuest(table.hold(id));
   for (const uint64_t id : IdsOf(table.index().parked_by_node, node)) {
     const stored::VmRecord& vm = table.vm(id);
-    const bool is_confirmed =
-        !HasAgent(record) || record.fenced() || vm.down_generation() == GenerationOf(table, vm);
+    // A forced quorum outdates the report, and a host that is off cannot repeat it.
+    const bool is_confirmed = !HasAgent(record) || record.fenced() ||
+                              record.incarnation() <= table.cluster().generation_base() ||
+                              vm.down_generation() == GenerationOf(table, vm);
     idle += vm.observed() == stored::VM_STOPPED && is_confirmed && !IsMigrating(vm);
   }
   return fleet.is_cordoned(node) && fleet.room(Fleet::RowOf(node)).vms == idle &&

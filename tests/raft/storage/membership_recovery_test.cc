@@ -61,6 +61,19 @@ class MembershipRecoveryTest : public WalFixture {
   SnapshotMeta start_;
 };
 
+TEST_F(MembershipRecoveryTest, TermRisesByTheGivenStep) {
+  Start();
+  Fill(5);
+  wal_.reset();
+  const auto recover = [&](uint64_t step) {
+    return RecoverMembership(
+        files_, memory::BufferPool::Default(),
+        {.directory = options_.directory, .voters = Ids({2}), .start = start_, .term_step = step});
+  };
+  EXPECT_THAT(recover(0), StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("term_step")));
+  EXPECT_EQ(recover(1000).value().term, Term{1001});
+}
+
 TEST_F(MembershipRecoveryTest, SurvivorOfThreeBecomesTheOnlyVoter) {
   Start();
   Fill(5);

@@ -177,5 +177,14 @@ TEST_F(RestoredClusterTest, NothingIsMadeOfADamagedBackup) {
   EXPECT_EQ(files_.Paths().size(), 1u);
 }
 
+TEST_F(RestoredClusterTest, HoldRefusesABackupFromBeforeAgents) {
+  Save();
+  RestoreOptions options = Options();
+  options.hold = true;
+  EXPECT_THAT(RestoreCluster(files_, options),
+              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("without --hold")));
+  EXPECT_THAT(RestoreCluster(files_, Options()), IsOk());
+}
+
 }  // namespace
 }  // namespace blixard::rpc

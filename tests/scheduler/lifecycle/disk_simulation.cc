@@ -312,7 +312,10 @@ class DiskSimulation final : private HostEnvironment {
     cluster_.Wait(3 * kLease);
     EXPECT_FALSE(keeps_domain && cluster_.table().vm(id).config().never_ran())
         << vm.name << " would get an empty disk, or be refused its own";
-    if (!OneIn(4)) Try(calls::Start(vm.name));
+    // Without a trace of the guest, a start would be the operator's word that it has no disk.
+    EXPECT_TRUE(keeps_domain || has_pool_ || IsBlocked(cluster_.table().vm(id))) << vm.name;
+    if (!OneIn(4) && (keeps_domain || !IsFirstRunInDoubt(cluster_.table().vm(id))))
+      Try(calls::Start(vm.name));
     cluster_.Wait(kLease);
     vm.may_be_released = Try(calls::Delete(vm.name));
     Wait(2 * kLease);

@@ -43,6 +43,11 @@ class Drill {
   // No VM runs twice after a restore, and the hosts end up running what the backup asks for.
   // Without an `old_backup`, it takes one and then changes the cluster.
   void Restore(const std::string& old_backup);
+  // Between a held restore and an operator's command, no guest that differs from its record starts,
+  // stops or moves, and no unheard host is fenced. The others are confirmed.
+  void HoldRestore(const std::string& old_backup);
+  // No VM ID, generation or incarnation of the lost history is used again.
+  void ForceQuorum();
 
  private:
   // A placed or pending VM.
@@ -67,6 +72,8 @@ class Drill {
   void ExpectNoneCouldLeave(const std::string& node, absl::Span<const std::string> targets) const;
   void OfferNode(const std::string& node, const std::string& drained);
   void ChangeAfterBackup();
+  void StartAndStopSome();
+  void AcceptRecords();
   void ExpectNoSecondCopies(uint64_t first_new_id);
 
   SimulatedHosts hosts_;

@@ -134,6 +134,8 @@ void RunDrills(const SimulatedHosts& hosts, const std::string& snapshot, const s
         &Drill::RefuseMigrations, &Drill::RefuseStarts, &Drill::DelayMessages, &Drill::StopAgents})
     (Drill(hosts, snapshot, seed).*drill)();
   Drill(hosts, snapshot, seed).Restore(seed % 2 == 0 ? backup : "");
+  Drill(hosts, snapshot, seed).HoldRestore(seed % 2 == 1 ? backup : "");
+  Drill(hosts, snapshot, seed).ForceQuorum();
   Drill repeated(hosts, snapshot, seed);
   for (int i = 0; i < 4; ++i)
     coverage[{Operation::REBALANCE, Operation::SUCCEEDED}] += repeated.Rebalance();

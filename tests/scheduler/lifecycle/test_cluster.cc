@@ -7,6 +7,7 @@
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "scheduler/replicated/machine/state_snapshot.h"
+#include "scheduler/replicated/store/rewinds.h"
 #include "tests/raft/runtime/memory_stream.h"
 #include "tests/scheduler/lifecycle/invariants.h"
 
@@ -109,15 +110,22 @@ void TestCluster::Restart(const std::string& snapshot) {
                       (uint64_t{2} << 32) + machine_.applied_index().value);
 }
 
+void TestCluster::ForceQuorum(const std::string& snapshot) {
+  term_.value += kForcedQuorumStep;
+  for (auto& [name, host] : hosts_.all()) host.agent.listed_at = {};  // the log index goes back
+  Restart(snapshot);
+}
+
 void TestCluster::RestoreBackup(const std::string& snapshot,
-                                std::optional<uint64_t> rehearsal_owner) {
+                                std::optional<uint64_t> rehearsal_owner, RestoreMode mode) {
   raft::MemorySource source{snapshot};
   RestoredState backup =
       ReadState(source, {.limits = kSmallMachine.limits,
                          .checkpoint_interval = kSmallMachine.checkpoint_interval})
           .value();
   const raft::LogIndex first_index = machine_.applied_index() + restore_gap_;
-  PrepareRestoredState(*backup.cluster, first_index);
+  PrepareRestoredState(*backup.cluster, first_index, mode);
+  term_.value %= kForcedQuorumStep;
   backup.cluster->SkipNumbers(first_index);
   if (rehearsal_owner) PrepareRehearsal(*backup.cluster, *rehearsal_owner);
   raft::MemorySink sink;

@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/leader/sandbox.h"
+#include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "tests/scheduler/lifecycle/simulated_automation.h"
 #include "tests/scheduler/lifecycle/simulated_hosts.h"
 
@@ -53,7 +54,13 @@ class TestCluster : private raft::OutcomeSink {
   // Replaces the leader by one that has only a snapshot of the state.
   void Elect() { Restart(Snapshot()); }
   std::string Snapshot() const;
-  void RestoreBackup(const std::string& snapshot, std::optional<uint64_t> rehearsal_owner = {});
+  void RestoreBackup(const std::string& snapshot, std::optional<uint64_t> rehearsal_owner = {},
+                     RestoreMode mode = RestoreMode::kEnforce);
+  void RestoreAndHold(const std::string& snapshot) {
+    RestoreBackup(snapshot, {}, RestoreMode::kHold);
+  }
+  // The only survivor has this state.
+  void ForceQuorum(const std::string& snapshot);
   // How far each later restore advances the log index, which is 10 us per unit.
   void set_restore_gap(uint64_t indexes) { restore_gap_ = indexes; }
   // After a restore, a VM follows its guest even into the capacity of one that was deleted since.

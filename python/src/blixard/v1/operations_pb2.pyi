@@ -427,22 +427,26 @@ class InheritOwnersRequest(_message.Message):
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., owner_ids: _Optional[_Iterable[str]] = ..., remove: bool = ...) -> None: ...
 
 class JoinNodeRequest(_message.Message):
-    __slots__ = ["boot_id", "checks_owner", "hardware_ids", "host", "host_id", "migration_address", "node", "request_id"]
+    __slots__ = ["boot_id", "checks_owner", "former_incarnation", "former_registration", "hardware_ids", "host", "host_id", "migration_address", "node", "request_id"]
     boot_id: int
     checks_owner: bool
+    former_incarnation: int
+    former_registration: int
     hardware_ids: _containers.RepeatedScalarFieldContainer[int]
     host: _placement_pb2.HostStatus
     host_id: str
     migration_address: str
     node: str
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., migration_address: _Optional[str] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ..., boot_id: _Optional[int] = ..., host_id: _Optional[str] = ..., checks_owner: bool = ..., hardware_ids: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., migration_address: _Optional[str] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ..., boot_id: _Optional[int] = ..., host_id: _Optional[str] = ..., checks_owner: bool = ..., hardware_ids: _Optional[_Iterable[int]] = ..., former_incarnation: _Optional[int] = ..., former_registration: _Optional[int] = ...) -> None: ...
 
 class JoinNodeResponse(_message.Message):
-    __slots__ = ["incarnation", "lease_seconds"]
+    __slots__ = ["incarnation", "lease_seconds", "register_again", "registration"]
     incarnation: int
     lease_seconds: int
-    def __init__(self, *, incarnation: _Optional[int] = ..., lease_seconds: _Optional[int] = ...) -> None: ...
+    register_again: bool
+    registration: int
+    def __init__(self, *, incarnation: _Optional[int] = ..., lease_seconds: _Optional[int] = ..., registration: _Optional[int] = ..., register_again: bool = ...) -> None: ...
 
 class ListAssignmentsRequest(_message.Message):
     __slots__ = ["incarnation", "known_version", "node", "wait_seconds"]
@@ -793,6 +797,7 @@ class Problem(_message.Message):
         name: str
         tenant: str
         def __init__(self, *, tenant: _Optional[str] = ..., name: _Optional[str] = ..., message: _Optional[str] = ...) -> None: ...
+    ADOPTABLE_GUEST: Problem.Kind
     BLOCKED_OPERATION: Problem.Kind
     BLOCKED_VM: Problem.Kind
     CONTESTED_NODE: Problem.Kind
@@ -818,6 +823,8 @@ class Problem(_message.Message):
     SILENT_NODE: Problem.Kind
     STOPPED_UNKNOWN_GUESTS: Problem.Kind
     UNABSORBED_LOSS: Problem.Kind
+    UNCONFIRMED_NODE: Problem.Kind
+    UNCONFIRMED_VM: Problem.Kind
     UNHEALTHY_NODE: Problem.Kind
     UNHEARD_NODE: Problem.Kind
     UNKNOWN_GUESTS: Problem.Kind

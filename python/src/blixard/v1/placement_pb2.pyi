@@ -957,14 +957,16 @@ class TryVmsResponse(_message.Message):
     def __init__(self, *, vms: _Optional[_Iterable[_Union[TriedVm, _Mapping]]] = ..., no_fit: _Optional[_Union[NoFit, _Mapping]] = ..., applied_index: _Optional[int] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., search_gave_up: bool = ..., plugin_error: _Optional[str] = ...) -> None: ...
 
 class UnknownGuest(_message.Message):
-    __slots__ = ["foreign", "generation", "name", "owner_id", "stopped", "vm_id"]
+    __slots__ = ["foreign", "generation", "name", "owner_id", "resources", "stopped", "template_name", "vm_id"]
     foreign: bool
     generation: int
     name: str
     owner_id: str
+    resources: Resources
     stopped: bool
+    template_name: str
     vm_id: int
-    def __init__(self, *, vm_id: _Optional[int] = ..., name: _Optional[str] = ..., owner_id: _Optional[str] = ..., stopped: bool = ..., generation: _Optional[int] = ..., foreign: bool = ...) -> None: ...
+    def __init__(self, *, vm_id: _Optional[int] = ..., name: _Optional[str] = ..., owner_id: _Optional[str] = ..., stopped: bool = ..., generation: _Optional[int] = ..., foreign: bool = ..., resources: _Optional[_Union[Resources, _Mapping]] = ..., template_name: _Optional[str] = ...) -> None: ...
 
 class UpdateNodeRequest(_message.Message):
     __slots__ = ["capacity", "cordoned", "name", "precondition", "request_id", "traits"]
@@ -1077,7 +1079,7 @@ class VmResult(_message.Message):
     def __init__(self, *, outcome: _Optional[_Union[VmOutcome, str]] = ..., vm_id: _Optional[int] = ..., node_id: _Optional[int] = ..., reason: _Optional[_Union[Reason, str]] = ..., node_name: _Optional[str] = ..., cells: _Optional[_Iterable[int]] = ..., gpus: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class VmStatus(_message.Message):
-    __slots__ = ["cpu_features", "desired", "disks", "disks_kept_by", "failures", "generation", "guest", "guest_options", "has_user_data", "message", "observed", "operation", "options", "pinned_by", "protected_by", "requested_node", "stopped_by_drain", "target", "unblocked", "unmet_constraint"]
+    __slots__ = ["cpu_features", "desired", "disks", "disks_kept_by", "failures", "generation", "guest", "guest_options", "has_user_data", "message", "observed", "operation", "options", "pinned_by", "protected_by", "requested_node", "stopped_by_drain", "target", "unblocked", "unconfirmed", "unmet_constraint"]
     cpu_features: _containers.RepeatedScalarFieldContainer[str]
     desired: VmState
     disks: DiskReport
@@ -1097,8 +1099,9 @@ class VmStatus(_message.Message):
     stopped_by_drain: bool
     target: str
     unblocked: bool
+    unconfirmed: bool
     unmet_constraint: str
-    def __init__(self, *, desired: _Optional[_Union[VmState, str]] = ..., observed: _Optional[_Union[VmState, str]] = ..., generation: _Optional[int] = ..., options: _Optional[_Union[VmOptions, _Mapping]] = ..., message: _Optional[str] = ..., failures: _Optional[int] = ..., operation: _Optional[int] = ..., target: _Optional[str] = ..., guest_options: _Optional[_Union[GuestOptions, _Mapping]] = ..., guest: _Optional[_Union[GuestStatus, _Mapping]] = ..., has_user_data: bool = ..., unblocked: bool = ..., stopped_by_drain: bool = ..., cpu_features: _Optional[_Iterable[str]] = ..., disks: _Optional[_Union[DiskReport, _Mapping]] = ..., pinned_by: _Optional[str] = ..., protected_by: _Optional[str] = ..., disks_kept_by: _Optional[str] = ..., requested_node: _Optional[str] = ..., unmet_constraint: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, desired: _Optional[_Union[VmState, str]] = ..., observed: _Optional[_Union[VmState, str]] = ..., generation: _Optional[int] = ..., options: _Optional[_Union[VmOptions, _Mapping]] = ..., message: _Optional[str] = ..., failures: _Optional[int] = ..., operation: _Optional[int] = ..., target: _Optional[str] = ..., guest_options: _Optional[_Union[GuestOptions, _Mapping]] = ..., guest: _Optional[_Union[GuestStatus, _Mapping]] = ..., has_user_data: bool = ..., unblocked: bool = ..., stopped_by_drain: bool = ..., cpu_features: _Optional[_Iterable[str]] = ..., disks: _Optional[_Union[DiskReport, _Mapping]] = ..., pinned_by: _Optional[str] = ..., protected_by: _Optional[str] = ..., disks_kept_by: _Optional[str] = ..., requested_node: _Optional[str] = ..., unmet_constraint: _Optional[str] = ..., unconfirmed: bool = ...) -> None: ...
 
 class WatchRequest(_message.Message):
     __slots__ = ["after_index", "include_status", "node", "tenant"]

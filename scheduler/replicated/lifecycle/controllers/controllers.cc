@@ -40,6 +40,8 @@ void WakeEverything(const LifecycleTable& table, ControllerState& controller_sta
   }
   for (const uint64_t id : index.booting_vms)
     controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
+  for (const auto& [node, id] : index.unconfirmed_by_node)
+    controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
   for (const auto& [node, id] : index.parked_by_node)
     controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
   controller_state.queue.OnConfigurationChange();
@@ -79,6 +81,7 @@ void Advance(Editor& editor, const Task& task) {
   if (!editor.controller_state().Advances(task.operation)) return;
   if (task.tier == Tier::kRestart) {
     AwaitBoot(editor, task.id);
+    CompareWithHosts(editor, task.id);
     return editor.table().vm(task.id).parked() ? ResumeParkedVm(editor, task.id)
                                                : RestartFailedVm(editor, task.id);
   }
@@ -152,7 +155,7 @@ bool Controllers::IsIdle() const {
   const LifecycleIndexes& index = state_.lifecycle().index();
   return index.active.empty() && index.pending_names.empty() && index.nodes_by_unknown_vm.empty() &&
          index.fenced.empty() && index.failed_vms.empty() && index.booting_vms.empty() &&
-         index.parked_by_node.empty();
+         index.parked_by_node.empty() && index.unconfirmed_by_node.empty();
 }
 
 bool Controllers::HasWork(raft::LogTime now) const {

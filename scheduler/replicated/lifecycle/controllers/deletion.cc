@@ -245,8 +245,10 @@ NodeId ChooseReleaser(const Editor& editor, const stored::Deletion& deletion) {
 }
 
 void OrderRelease(Editor& editor, uint64_t id, NodeId node) {
-  Update(editor, id, [](Operation& operation) {
-    operation.mutable_deletion()->set_generation(operation.deletion().generation() + 1);
+  const uint64_t base = editor.table().cluster().generation_base();
+  Update(editor, id, [base](Operation& operation) {
+    operation.mutable_deletion()->set_generation(std::max(operation.deletion().generation(), base) +
+                                                 1);
   });
   const Operation& operation = editor.table().operation(id);
   stored::Hold hold;
@@ -282,12 +284,14 @@ std::string ExplainUnprovenRelease(const Editor& editor, NodeId node,
                                    const stored::Deletion& deletion) {
   if (ReachOf(editor, node, deletion) != DiskReach::kKnown) {
     return absl::StrCat("the release program ran on ", editor.Describe(node),
-                        ", which is not known to reach them");
+                        ", which is not known to reach them; if they are gone, run disk forget ",
+                        deletion.vm());
   }
   if (!PredatesRestore(editor, deletion.vm())) return "";
   if (const NodeId host = FindHostSinceBackup(editor, deletion); host != kNoNode) {
-    return absl::StrCat("the release program ran on ", editor.Describe(node), ", but ",
-                        editor.Describe(host), " has had the guest since the backup");
+    return absl::StrCat(
+        "the release program ran on ", editor.Describe(node), ", but ", editor.Describe(host),
+        " has had the guest since the backup; if they are gone, run disk forget ", deletion.vm());
   }
   // The agent and its program succeed for such a VM if they find disks that it may not claim.
   if (!deletion.config().never_ran()) return "";
@@ -295,7 +299,7 @@ std::string ExplainUnprovenRelease(const Editor& editor, NodeId node,
          "were made since; remove any by hand, and run disk forget";
 }
 
-void RecordRelease(Editor& editor, const stored::Hold& hold) {
+void RecordRelease(Editor& editor, const stored::Hold& hold, absl::string_view note) {
   const std::string doubt = ExplainUnprovenRelease(
       editor, NodeId{hold.node()}, editor.table().operation(hold.operation()).deletion());
   if (!doubt.empty()) return Succeed(editor, hold.operation(), "its disks count as kept: " + doubt);
@@ -305,7 +309,8 @@ void RecordRelease(Editor& editor, const stored::Hold& hold) {
     disks.clear_pool_gib();
     disks.clear_node_gib();
   });
-  Succeed(editor, hold.operation(), "its disks were released");
+  Succeed(editor, hold.operation(),
+          absl::StrCat("its disks were released", note.empty() ? "" : "; ", note));
 }
 
 void RecordFailedRelease(Editor& editor, const stored::Hold& hold, absl::string_view message) {
@@ -424,7 +429,7 @@ void AdvanceDeletion(Editor& editor, uint64_t id) {
 void ReportDeletion(Editor& editor, const stored::Hold& hold,
                     const stored::LifecycleRequest::Report::Guest& reported) {
   if (hold.removal() == stored::Hold::RELEASE) {
-    return reported.released() ? RecordRelease(editor, hold)
+    return reported.released() ? RecordRelease(editor, hold, reported.message())
                                : RecordFailedRelease(editor, hold, reported.message());
   }
   WarnOfChangedDisks(editor, hold.vm(), reported.status());

@@ -309,7 +309,12 @@ void AbortMigration(Editor& editor, PlacedVmRecord& guest, absl::string_view why
   const Migration::Phase phase = guest.record.migration().phase();
   if (phase > Migration::TRANSFER) return;
   SetMessage(why, guest.record);
-  if (phase == Migration::TRANSFER) return Enter(editor, guest, Migration::SETTLE_SOURCE);
+  // A forced quorum may have lost the order to send, and the target then has the only copy.
+  if (phase == Migration::PREPARE &&
+      guest.record.migration().operation() <= editor.table().cluster().generation_base())
+    Enter(editor, guest, Migration::TRANSFER);
+  if (guest.record.migration().phase() == Migration::TRANSFER)
+    return Enter(editor, guest, Migration::SETTLE_SOURCE);
   // The source was never told to send, so neither end has to answer.
   guest.record.mutable_migration()->set_runs_at_source(true);
   RollBack(editor, guest);

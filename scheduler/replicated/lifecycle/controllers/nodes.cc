@@ -18,6 +18,7 @@
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/store/node_failures.h"
 #include "scheduler/replicated/store/ownership.h"
+#include "scheduler/replicated/store/rewinds.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -105,6 +106,7 @@ Result Join(Editor& editor, NodeId node, absl::string_view migration_address) {
   stored::NodeRecord record = editor.table().node(node);
   if (!BindHost(editor, node, record)) return {};
   ScheduleSecondReport(editor, record);
+  if (!HasAgent(record)) record.set_unconfirmed(HasMissedRewind(editor.table(), editor.command()));
   record.set_incarnation(editor.NextId());
   record.set_migration_address(std::string(migration_address));
   record.clear_report_sequence();
@@ -203,6 +205,7 @@ uint64_t Fence(Editor& editor, NodeId node, const stored::LifecycleRequest::Fenc
   record.set_fenced(true);
   record.set_fenced_incarnation(fence.incarnation());
   record.clear_awaits_report();
+  record.clear_unconfirmed();
   record.clear_unknown_vms();
   record.clear_unknown_guests();
   record.clear_second_report();

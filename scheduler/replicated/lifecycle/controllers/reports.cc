@@ -15,6 +15,7 @@
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/restore.h"
+#include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 
@@ -161,6 +162,7 @@ void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Report
     editor.Put(guest);
     return ReportMigration(editor, std::move(guest), node, reported.state());
   }
+  if (IsUnconfirmed(record)) NoteFinding(reported, record);
   ApplyGuestState(editor, guest, reported.state(), reported.exit());
   // A victim that was queued again could start on any node.
   if (record.preempted_by() != 0 &&
@@ -198,7 +200,7 @@ void ReportTermination(Editor& editor, NodeId node, const Reported& reported) {
   const bool has_ended =
       reported.state() == stored::VM_STOPPED ||
       (reported.state() == stored::VM_FAILED && hold.removal() == stored::Hold::RELEASE);
-  if (id == 0 || !has_ended || reported.generation() != hold.generation()) return;
+  if (id == 0 || !has_ended || reported.generation() != GenerationOf(editor.table(), hold)) return;
   if (hold.removal() != stored::Hold::SUPERSEDED) {
     ReportDeletion(editor, hold, reported);
   } else if (reported.exit() == Reported::ABORTED &&

@@ -6,6 +6,7 @@
 #include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
+#include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
@@ -41,10 +42,20 @@ void MoveAway(Editor& editor, PlacedVmRecord& guest) {
   *guest.record.mutable_failed_nodes() = avoiding.record.failed_nodes();
 }
 
+// Any node can claim any ID, so a report alone moves no VM.
+void FollowRestoredGuest(Editor& editor, PlacedVmRecord& guest, NodeId stray) {
+  const LifecycleTable& table = editor.table();
+  if (table.node(stray).unknown_since_restore() && stray != guest.vm.node &&
+      !guest.record.has_migration() && IsDown(table, guest.record) &&
+      DescribeForeignGuest(table, stray, guest.id()).empty())
+    FollowGuest(editor, guest, stray, PowerState::kRunning);
+}
+
 }  // namespace
 
 void RestartFailedVm(Editor& editor, uint64_t id) {
   const LifecycleTable& table = editor.table();
+  if (IsUnconfirmed(table.vm(id))) return;
   const bool may_have_moved = table.vm(id).presumed_ended() && FindStrayCopy(table, id) != kNoNode;
   if (table.vm(id).observed() != stored::VM_FAILED && !may_have_moved) return;
   PlacedVmRecord guest = editor.VmWithRecord(id);
@@ -56,14 +67,7 @@ void RestartFailedVm(Editor& editor, uint64_t id) {
     return editor.agenda().WaitUntil(record.restart_at());
   if (table.is_restoring() || stray != kNoNode) editor.agenda().WaitFor(kUnknownGuestTopic);
   if (table.is_restoring() || IsMigrating(record)) return;
-  if (stray != kNoNode) {
-    // Any node can claim any ID, so a report alone moves no VM.
-    if (table.node(stray).unknown_since_restore() && stray != guest.vm.node &&
-        !record.has_migration() && IsDown(table, record) &&
-        DescribeForeignGuest(table, stray, id).empty())
-      FollowGuest(editor, guest, stray, PowerState::kRunning);
-    return;
-  }
+  if (stray != kNoNode) return FollowRestoredGuest(editor, guest, stray);
   if (IsUnavailable(table.node(guest.vm.node)) || IsBlocked(record)) return;
   const NodeId before = guest.vm.node;
   if (ShouldMove(editor, guest)) MoveAway(editor, guest);
@@ -77,6 +81,26 @@ void RestartFailedVm(Editor& editor, uint64_t id) {
   }
   Reassign(PowerState::kDown, guest.record);
   editor.Put(guest);
+}
+
+void CompareWithHosts(Editor& editor, uint64_t id) {
+  const LifecycleTable& table = editor.table();
+  if (!IsUnconfirmed(table.vm(id))) return;
+  // Waiting for any report would wake all VMs once for each node.
+  if (table.is_restoring()) {
+    const NodeId late{static_cast<uint32_t>(*table.unreported_nodes().rbegin())};
+    return editor.agenda().WaitFor(NodeTopic(late));
+  }
+  PlacedVmRecord guest = editor.VmWithRecord(id);
+  editor.WaitFor(guest);
+  editor.agenda().WaitFor(kUnknownGuestTopic);
+  const Finding found = FindGuest(table, id);
+  if (MatchesRecord(found, guest.record)) {
+    ConfirmRecord(table, guest.record);
+    editor.Put(guest);
+  } else if (found.kind == Finding::kRunningElsewhere && IsRecordedToRun(guest.record)) {
+    FollowRestoredGuest(editor, guest, found.node);
+  }
 }
 
 void AwaitBoot(Editor& editor, uint64_t id) {

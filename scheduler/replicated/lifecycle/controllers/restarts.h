@@ -13,6 +13,10 @@ namespace blixard::scheduler::lifecycle {
 // another node was running it when the cluster was restored, the record follows the guest instead.
 void RestartFailedVm(Editor& editor, uint64_t id);
 
+// Confirms an unconfirmed VM once all nodes have reported and its guest matches its record. A
+// record follows a moved guest as above, and the report of the new node then confirms it.
+void CompareWithHosts(Editor& editor, uint64_t id);
+
 // Lets a VM that was started again count as available, once its guest has had time to boot.
 void AwaitBoot(Editor& editor, uint64_t id);
 

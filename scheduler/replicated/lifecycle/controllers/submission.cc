@@ -18,6 +18,7 @@
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
 #include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
+#include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
 #include "scheduler/replicated/lifecycle/editor/user_data.h"
 #include "scheduler/replicated/lifecycle/planning/attempt.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
@@ -132,7 +133,8 @@ void WaitInQueue(Editor& editor, uint64_t id, const Attempt& failed) {
 bool MayRunAlready(const Editor& editor, uint64_t id) {
   const stored::ClusterRecord& cluster = editor.table().cluster();
   return id <= cluster.generation_base() && id > cluster.released_through() &&
-         (editor.table().is_restoring() || !editor.index().nodes_by_unknown_vm.empty());
+         (editor.table().is_restoring() || IsRequestHeld(editor.table(), id) ||
+          !editor.index().nodes_by_unknown_vm.empty());
 }
 
 void AwaitReports(Editor& editor, uint64_t id) {
@@ -142,6 +144,9 @@ void AwaitReports(Editor& editor, uint64_t id) {
     editor.controller_state().Requeue(id);
   }
   editor.controller_state().queue.Sleep(id, WakeOn::kConfiguration, {}, editor.state().ledger());
+  const char* const cause = IsRequestHeld(editor.table(), id)
+                                ? "if it is still wanted, run blixardctl cluster release-restored"
+                                : "a node reports an unknown guest";
   // A gang goes on naming the member that did not fit.
   const stored::Operation& operation = editor.table().operation(id);
   const bool names_a_vm = operation.blocked() && !operation.blocked_vm().empty();
@@ -150,8 +155,7 @@ void AwaitReports(Editor& editor, uint64_t id) {
                      .vm = names_a_vm ? operation.blocked_vm() : operation.subject(),
                      .reason = absl::StrCat(
                          "it was restored from a backup and may be running already: ",
-                         editor.table().is_restoring() ? "not all nodes have reported"
-                                                       : "a node reports an unknown guest"),
+                         editor.table().is_restoring() ? "not all nodes have reported" : cause),
                      .is_blocked = IdsOf(editor.index().holds_by_operation, id).empty()});
 }
 

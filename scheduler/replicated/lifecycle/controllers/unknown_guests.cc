@@ -142,6 +142,7 @@ void ApplyCompleteReport(const Editor& editor, const stored::LifecycleRequest::R
   if (record.awaits_report() && record.checks_owner() && has_peers)
     record.set_second_report(NodeRecord::AFTER_NEXT_JOIN);
   record.clear_awaits_report();
+  if (!OwesReport(record) && unknown.empty()) record.clear_unconfirmed();
 }
 
 bool PredatesRestore(const Editor& editor, uint64_t vm) {
@@ -210,6 +211,13 @@ bool IsUnseenSinceRestore(const Editor& editor, const NodeRecord& node) {
   return OwesReport(node) ||
          (HasAgent(node) && node.fenced() &&
           node.fenced_incarnation() <= editor.table().cluster().generation_base());
+}
+
+bool HaveAllHostsReported(const Editor& editor) {
+  const auto is_unseen = [&](uint64_t node) {
+    return IsUnseenSinceRestore(editor, editor.table().node(NodeId{static_cast<uint32_t>(node)}));
+  };
+  return !editor.table().is_restoring() && std::ranges::none_of(editor.index().fenced, is_unseen);
 }
 
 void ForgetHostOfUndeclaredDisks(Editor& editor, const PlacedVmRecord& guest) {

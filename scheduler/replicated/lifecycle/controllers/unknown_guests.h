@@ -38,6 +38,7 @@ void DoubtDisksIfDomainIsGone(Editor& editor, PlacedVmRecord& guest,
 void ForgetHostOfUndeclaredDisks(Editor& editor, const PlacedVmRecord& guest);
 // Whether the node owes a report after a restore, or was fenced before it had joined.
 bool IsUnseenSinceRestore(const Editor& editor, const stored::NodeRecord& node);
+bool HaveAllHostsReported(const Editor& editor);  // no node is
 
 // Checks that the node's guest with the ID `request.vm()` can become a VM, and gives the request
 // the guest's state.

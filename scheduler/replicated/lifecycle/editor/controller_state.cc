@@ -172,7 +172,8 @@ void ControllerState::OnNodeRecordChange(NodeId node, const stored::NodeRecord& 
 void ControllerState::OnVmRecordChange(uint64_t id, const stored::VmRecord& before,
                                        const stored::VmRecord& after) {
   if (before.node() == after.node() && !after.has_migration()) OnSourceChange(NodeId{after.node()});
-  if (after.presumed_ended()) agenda.Wake({.tier = Tier::kRestart, .id = id});
+  if (after.presumed_ended() || IsUnconfirmed(after))
+    agenda.Wake({.tier = Tier::kRestart, .id = id});
   if (after.observed() == stored::VM_FAILED || after.parked() || after.booting())
     agenda.Wake({.tier = Tier::kRestart, .id = id});
   for (const stored::VmRecord* vm : {&before, &after}) {

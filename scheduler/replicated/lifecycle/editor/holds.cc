@@ -99,6 +99,7 @@ void Relocate(Editor& editor, PlacedVmRecord& guest, const Holding& to, Copy old
   record.clear_status();
   record.clear_unblocked();
   record.clear_parked();
+  if (IsUnconfirmed(record)) record.set_unconfirmed(stored::VmRecord::UNREPORTED);
 }
 
 void WarnOfTwoCopies(Editor& editor, NodeId node, uint64_t operation, stored::VmRecord& vm) {

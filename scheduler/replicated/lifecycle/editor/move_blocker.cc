@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "scheduler/replicated/lifecycle/editor/disks.h"
+#include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -52,6 +53,7 @@ std::optional<Blocker> FindMoveBlocker(const PlannedState& state, const VmRef& v
   if (std::optional<Blocker> passing = FindPassingBlocker(state, vm, rules)) return passing;
   const LifecycleTable& table = state.lifecycle();
   const stored::VmRecord& record = *vm.record;
+  if (IsUnconfirmed(record)) return BlockedBy(record, kUnconfirmedBlocker);
   if (record.options().pinned()) return BlockedBy(record, "the VM is pinned");
   const bool has_local_disks = HasLocalDisks(table, vm);
   if (has_local_disks && vm.id != rules.moved_disks) {

@@ -3,15 +3,18 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "glog/logging.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/ownership.h"
+#include "scheduler/replicated/store/rewinds.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -77,6 +80,8 @@ bool Adapt(const LifecycleRecords& all, stored::Record& record) {
   if (record.has_vm()) record.mutable_vm()->clear_migration();
   if (record.has_event()) record.mutable_event()->clear_term();
   if (record.has_vm()) record.mutable_vm()->clear_presumed_ended();
+  if (IsUnconfirmed(record.vm()))
+    record.mutable_vm()->set_unconfirmed(stored::VmRecord::UNREPORTED);
   if (record.vm().unblocked()) EndUnblock(*record.mutable_vm());
   const stored::Record* preemptor = all.Find(RecordKind::kOperation, record.vm().preempted_by());
   if (preemptor && preemptor->operation().kind() == stored::Operation::RECOVER) {
@@ -102,9 +107,37 @@ bool Adapt(const LifecycleRecords& all, stored::Record& record) {
          (record.hold().vm() == 0 || record.hold().kind() == stored::Hold::SHRINK);
 }
 
+void HoldVm(ClusterState& state, const Vm& placed) {
+  std::string tenant;
+  state.texts().Read(placed.texts.tenant, tenant);
+  stored::Record record;
+  record.set_id(static_cast<uint64_t>(placed.placement.id));
+  stored::VmRecord& vm = *record.mutable_vm() =
+      RecordOf(state.lifecycle(), {tenant, placed.name.view()}, placed.placement);
+  vm.set_unconfirmed(stored::VmRecord::UNREPORTED);
+  // These stops were steps of work that may long be over.
+  vm.clear_restarting();
+  vm.clear_preempted_by();
+  CHECK(state.PutRecord(record.SerializeAsString()));
+}
+
+void HoldNodesAndVms(ClusterState& state) {
+  CHECK_GE(state.level(), kLifecycleLevel);
+  state.RaiseTo(kConfirmationLevel);
+  const LifecycleRecords before = state.lifecycle().records();
+  before.Scan(RecordKind::kNode, 0, [&](stored::Record record) {
+    if (!HasAgent(record.node())) return true;
+    record.mutable_node()->set_unconfirmed(true);
+    CHECK(state.PutRecord(record.SerializeAsString()));
+    for (const uint32_t slot : state.vms().SlotsOn(NodeId{static_cast<uint32_t>(record.id())}))
+      HoldVm(state, state.vms().at(slot));
+    return true;
+  });
+}
+
 }  // namespace
 
-void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index) {
+void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index, RestoreMode mode) {
   if (!HasRecords(state.level())) return;
   const LifecycleRecords before = state.lifecycle().records();
   before.ForEach([&](const LifecycleRecord& stored) {
@@ -123,6 +156,15 @@ void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index) {
   stored::ClusterRecord& cluster = *record.mutable_cluster() = state.lifecycle().cluster();
   cluster.set_last_id(std::max(cluster.last_id(), first_index.value));
   cluster.set_generation_base(cluster.last_id());
+  cluster.clear_forced_quorums();  // the terms start again
+  if (mode == RestoreMode::kHold) {
+    HoldNodesAndVms(state);
+    cluster.set_held_through(cluster.last_id());
+    cluster.clear_released_through();
+    ExpectLostNodes(state.ledger().fleet().last_registration(), cluster);
+  } else {
+    cluster.clear_last_kept_registration();
+  }
   CHECK(state.PutRecord(record.SerializeAsString()));
 }
 

@@ -2,15 +2,21 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_RESTORE_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_RESTORE_H_
 
+#include <cstdint>
+
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::scheduler::lifecycle {
 
+// kHold also makes everything unconfirmed (unconfirmed.h), and raises the state to
+// kConfirmationLevel. It needs a state of kLifecycleLevel or above.
+enum class RestoreMode : uint8_t { kEnforce, kHold };
+
 // Cancels the operations that move VMs, makes generations and incarnations jump to `first_index`,
 // and holds back every start until each node with an agent has reported or been fenced.
 // `first_index` must exceed the log indexes of all earlier histories.
-void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index);
+void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index, RestoreMode mode);
 
 // A VM that had not run before the backup may have made its disks since. Unless all hosts would
 // find them, the restore blocks it, so that it gets no empty ones. NoteFirstRun ends that block.

@@ -10,6 +10,7 @@
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/lifecycle/editor/restore.h"
+#include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/ownership.h"
 #include "scheduler/replicated/store/record_fields.h"
@@ -88,7 +89,7 @@ Assignment DescribeRemoval(const LifecycleTable& table, const stored::Hold& hold
                  .name = NameOf(hold.name()),
                  .resources = ResourcesOf(deletion),
                  .tenant = NameOf(hold.tenant())},
-          .generation = hold.generation(),
+          .generation = GenerationOf(table, hold),
           .action = Action::kDelete,
           .template_name = deletion.template_name(),
           .removal = hold.removal(),
@@ -111,6 +112,7 @@ std::string ExplainStrayCopy(const LifecycleTable& table, NodeId node, uint64_t 
 
 std::string ExplainState(const ClusterState& state, uint64_t id, const stored::VmRecord& vm) {
   const LifecycleTable& table = state.lifecycle();
+  if (IsUnconfirmed(vm)) return ExplainUnconfirmed(table, state.ledger().fleet(), id);
   if (const NodeId stray = FindStrayCopy(table, id); stray != kNoNode) {
     return absl::StrCat("node \"", NodeName(state, stray), "\" ",
                         ExplainStrayCopy(table, stray, id));
@@ -193,7 +195,7 @@ absl::Status CheckIncarnation(const LifecycleTable& table, NodeId node, uint64_t
   if (!HasAgent(record) || incarnation != record.incarnation())
     return refuse("is not the node's current one");
   if (incarnation <= table.cluster().generation_base())
-    return refuse("predates a restore from backup");
+    return refuse("predates a restore from backup or a forced quorum");
   if (incarnation <= record.fenced_incarnation()) return refuse("has been fenced");
   return absl::OkStatus();
 }

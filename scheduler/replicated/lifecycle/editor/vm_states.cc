@@ -60,7 +60,7 @@ NodeId FindStrayCopy(const LifecycleTable& table, uint64_t id) {
 Action ActionFor(const LifecycleTable& table, uint64_t id, const stored::VmRecord& vm,
                  NodeId node) {
   if (table.node(node).fenced()) return Action::kStop;
-  if (table.node(node).awaits_report()) return Action::kObserve;
+  if (table.node(node).awaits_report() || IsUnconfirmed(vm)) return Action::kObserve;
   if (IsMigrating(vm)) return MigrationAction(vm, node);
   if (!IsOrderedToRun(vm)) return Action::kStop;
   if (IsBlocked(vm) && vm.observed() != stored::VM_RUNNING) return Action::kObserve;
@@ -80,7 +80,7 @@ void Reassign(PowerState guest, stored::VmRecord& vm) {
     vm.clear_host_rebooted();
     vm.clear_cpu();
   }
-  if (ShouldRun(vm)) {
+  if (ShouldRun(vm) || (IsUnconfirmed(vm) && guest == PowerState::kRunning)) {
     vm.set_observed(guest == PowerState::kRunning ? stored::VM_RUNNING : stored::VM_STARTING);
   } else {
     vm.set_observed(guest == PowerState::kDown ? stored::VM_STOPPED : stored::VM_STOPPING);
@@ -125,7 +125,7 @@ void ApplyReport(const LifecycleTable& table, uint64_t now, stored::VmState repo
     vm.clear_host_rebooted();
     // A guest that runs against its record, as after a restore, voids any earlier confirmation.
     if (IsAtRest(vm)) return Reassign(PowerState::kRunning, vm);
-    if (is_ordered_to_run) vm.set_observed(stored::VM_RUNNING);
+    if (is_ordered_to_run || IsUnconfirmed(vm)) vm.set_observed(stored::VM_RUNNING);
   } else if (is_ordered_to_run) {
     if (reported == stored::VM_STOPPED || reported == stored::VM_FAILED)
       MarkFailed(table, now, exit, vm);

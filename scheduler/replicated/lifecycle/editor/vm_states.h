@@ -43,8 +43,11 @@ stored::VmRecord RecordOf(const LifecycleTable& table, const VmKey& key, const V
 using scheduler::GenerationOf;
 using scheduler::IsAtRest;
 
-inline bool ShouldRun(const stored::VmRecord& vm) {
+inline bool IsRecordedToRun(const stored::VmRecord& vm) {
   return !vm.stopped() && vm.preempted_by() == 0 && !vm.restarting() && !vm.parked();
+}
+inline bool ShouldRun(const stored::VmRecord& vm) {
+  return IsRecordedToRun(vm) && !IsUnconfirmed(vm);
 }
 
 // Outside a migration. A failed VM has the order to stop until its backoff has passed.

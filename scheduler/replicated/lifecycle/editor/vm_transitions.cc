@@ -18,7 +18,9 @@ bool IsNextPhase(const stored::VmRecord& before, const stored::VmRecord& after) 
 bool IsNewOrder(const stored::VmRecord& before, const stored::VmRecord& after) {
   if (after.node() != before.node() || after.migration().phase() != before.migration().phase())
     return true;
-  if (!IsMigrating(after) && IsOrderedToRun(after) && !IsOrderedToRun(before)) return true;
+  const bool is_managed = before.unconfirmed() != stored::VmRecord::UNMANAGED;
+  if (is_managed && !IsMigrating(after) && IsOrderedToRun(after) && !IsOrderedToRun(before))
+    return true;
   if (after.observed() == before.observed()) return false;
   if (after.observed() == stored::VM_RUNNING) return IsAtRest(before);
   return after.observed() != stored::VM_STOPPED || ShouldRun(after);

@@ -13,6 +13,7 @@
 // A VM should run unless it is `stopped`, `parked`, `restarting` or `preempted_by` an operation.
 // While it is STOPPED or FAILED, its node has the order to stop it, and the report on that order
 // sets `down_generation`. Only then is the VM confirmed down.
+// An unconfirmed VM (unconfirmed.h) is only observed, which counts as an order not to start it.
 //
 // A migration (migration.h) has orders of its own. Here `->` keeps the generation.
 //

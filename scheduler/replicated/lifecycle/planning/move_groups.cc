@@ -15,6 +15,7 @@
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/request_builder.h"
@@ -76,6 +77,7 @@ std::optional<Blocker> CheckOnlyCopy(const Editor& editor, const PlacedVmRecord&
 
 std::optional<Blocker> CheckStoppable(const Editor& editor, const PlacedVmRecord& guest) {
   const stored::VmRecord& record = guest.record;
+  if (IsUnconfirmed(record)) return BlockedBy(record, kUnconfirmedBlocker);
   if (IsAtRest(record)) return std::nullopt;
   if (IsBlocked(record)) return BlockedBy(record, ExplainBlock(record));
   if (!HasAgent(editor.table().node(guest.vm.node))) return std::nullopt;

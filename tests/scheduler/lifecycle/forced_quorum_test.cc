@@ -1,0 +1,127 @@
+// After a forced quorum, no ID or generation of the lost history is used again.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+
+#include "scheduler/replicated/store/rewinds.h"
+#include "tests/scheduler/lifecycle/fixture.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+class ForcedQuorumTest : public LifecycleTest {
+ protected:
+  ForcedQuorumTest() {
+    AddHostsWithTemplate("abc");
+    Boot("db", {.node = "a", .template_name = "t"});
+  }
+  // The join that the node's agent would send next.
+  calls::Body NextJoinOf(const std::string& node) const {
+    calls::Body join;
+    join.set_former_incarnation(Node(node).incarnation());
+    join.set_former_registration(
+        static_cast<uint64_t>(state().ledger().fleet().registration(IdOf(node))));
+    return join;
+  }
+};
+
+TEST_F(ForcedQuorumTest, FirstRequestGetsANewIdEachTime) {
+  for (int round = 0; round < 3; ++round) {
+    const std::string survivor = Snapshot();
+    Do(calls::Place("lost"));
+    const uint64_t lost = VmIdOf("lost");
+    ForceQuorum(survivor);
+    Do(calls::Place("new"));
+    EXPECT_GT(VmIdOf("new"), lost);
+    Do(calls::Delete("new"));
+    if (round == 1) RestoreBackup(Snapshot());
+    Wait(20);
+  }
+}
+
+TEST_F(ForcedQuorumTest, IdleClusterSkipsOnceAndKeepsItsGuests) {
+  const uint64_t incarnation = Node("a").incarnation();
+  ForceQuorum(Snapshot());
+  Wait(10);
+  EXPECT_GT(Node("a").incarnation(), incarnation);
+  const uint64_t generation = Status("db").generation;
+  Elect();
+  AddHosts("d");
+  EXPECT_EQ(Status("db").generation, generation);
+  ExpectRunsOnlyOn("db", "a");
+  EXPECT_EQ(hosts.starts("db"), 1);
+}
+
+TEST_F(ForcedQuorumTest, DrainRecoveryAndDeletionContinue) {
+  Boot("web", {.node = "b", .template_name = "t"});
+  Boot("old", {.node = "c", .template_name = "t"});
+  const uint64_t drain = Do(calls::Drain("b"));
+  Do(calls::Delete("old"));
+  const uint64_t recovery = PowerOffAndFence("a");
+  ForceQuorum(Snapshot());
+  Do(calls::Relabel("db"));
+  for (const Assignment& each : ListAssignments(state(), IdOf("c")))
+    EXPECT_GE(each.generation, table().cluster().generation_base()) << each.vm.name.view();
+  Wait(2 * kLease);
+  for (const uint64_t id : {drain, recovery})
+    EXPECT_EQ(Op(id).state(), stored::Operation::SUCCEEDED);
+  EXPECT_TRUE(Node("a").fenced());
+  EXPECT_THAT(hosts.releases("old"), testing::ElementsAre("c"));
+}
+
+TEST_F(ForcedQuorumTest, GuestSurvivesTheLossOfItsTransfer) {
+  Boot("watched", {.node = "a", .template_name = "t"});
+  Do(calls::Migrate("watched", "b"));
+  const std::string survivor = Snapshot();
+  Wait(20);
+  ForceQuorum(survivor);
+  Wait(20);
+  ExpectRunsOnlyOn("watched", "b");
+  EXPECT_EQ(hosts.starts("watched"), 1);
+}
+
+TEST_F(ForcedQuorumTest, HostInMaintenanceKeepsItsPower) {
+  Do(calls::SetEviction("db", stored::EVICTION_STOP));
+  Do(calls::Drain("a"));
+  Wait(10);
+  hosts["a"].PowerOff();
+  ForceQuorum(Snapshot());
+  for (int second = 0; second < 5 * kLease; ++second) {
+    Wait(1);
+    ASSERT_FALSE(NextToFence());
+  }
+}
+
+TEST_F(ForcedQuorumTest, OnlyANodeOfTheLostHistoryMayRegisterAgain) {
+  const std::string survivor = Snapshot();
+  hosts["c"].agent = {};
+  AddHosts("d");
+  const calls::Body kept = NextJoinOf("c");
+  const calls::Body lost = NextJoinOf("d");
+  EXPECT_FALSE(IsLostNode(table(), lost));
+  hosts.all().erase("d");
+  ForceQuorum(survivor);
+  Wait(1);
+  EXPECT_TRUE(IsLostNode(table(), lost));
+  RestoreAndHold(Snapshot());
+  EXPECT_TRUE(IsLostNode(table(), lost));
+  EXPECT_FALSE(IsLostNode(table(), kept));
+  AddHosts("d");
+  EXPECT_FALSE(IsLostNode(table(), NextJoinOf("d")));
+  RestoreBackup(survivor);
+  EXPECT_FALSE(IsLostNode(table(), lost));
+}
+
+TEST(ForcedQuorumLevelTest, NothingSkipsThatAnOlderReplicaWouldMiss) {
+  SimulatedHosts hosts;
+  TestCluster cluster(hosts, "", {}, kSafetyLevel);
+  cluster.ForceQuorum(cluster.Snapshot());
+  cluster.Do(calls::AddNode({.name = "a", .capacity = Size(8)}));
+  EXPECT_EQ(cluster.state().next_vm_id(), VmId{1});
+}
+
+}  // namespace
+
+}  // namespace blixard::scheduler::lifecycle
