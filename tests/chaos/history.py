@@ -18,7 +18,8 @@ class Kind(enum.StrEnum):
     STALL = enum.auto()  # of the machine that runs the harness
     CRASH = enum.auto()  # code, output (its last lines): a program exited by itself
     SETUP = enum.auto()  # the cluster does not have its settings yet
-    RESET = enum.auto()  # backup_start, backup_end: a restore, or with negative times a new cluster
+    RESET = enum.auto()  # backup_start, backup_end: a restore or forced quorum; negative: a new cluster
+    HELD = enum.auto()  # from a held restore until the operator acts
     HEALED = enum.auto()  # all faults have ended
 
     # The subject is a replica.

@@ -21,6 +21,8 @@ def count_events(history: History) -> dict[str, int]:
         "drills": len(history.find(Kind.DRILL)),
         "prompts": sum(bool(each["prompt"]) for each in history.find(Kind.DELETE)),
         "edits": sum(each.ok for each in history.find(Kind.EDIT)),
+        "holds": len(history.find(Kind.HELD)),
+        "forced": len(history.find(Kind.RESET, subject="forced-quorum")),
     }
 
 

@@ -23,6 +23,8 @@ def is_deferred(history: History, status: Status, host: str) -> bool:
     problems, start, end = status.problems, status.start - LINGER_S, status.end
     if "UNREPORTED_NODE" in problems and history.find(Kind.RESET, subject="restore", end=end):
         return True
+    if host in problems.get("UNCONFIRMED_NODE", {}) and history.find(Kind.HELD, end=end):
+        return True
     if host in problems.get("REFUSED_NODE", {}) and history.find(Kind.NODE_BURST, Kind.CERTIFICATE_EXPIRED,
                                                                  subject=host, start=start, end=end):
         return True

@@ -1,4 +1,4 @@
 """Importing this package registers every fault."""
-from . import clients, hosts, neighbour, replicas
+from . import clients, hosts, neighbour, replicas, rewinds
 
-__all__ = ["clients", "hosts", "neighbour", "replicas"]
+__all__ = ["clients", "hosts", "neighbour", "replicas", "rewinds"]

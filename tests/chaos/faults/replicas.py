@@ -2,6 +2,7 @@
 import contextlib
 import time
 from pathlib import Path
+from typing import ClassVar
 
 from blixard import v1
 
@@ -21,10 +22,11 @@ def save_backup(fault: Fault) -> Path:
     return backup
 
 
-def unpack_backup(fault: Fault, backup: Path) -> Path:
+def unpack_backup(fault: Fault, backup: Path, *flags: str) -> Path:
     """Returns a data directory with a new cluster identity."""
     data = backup.with_suffix(".data")
-    execute(fault.site.programs.blixardctl, "backup", "restore", backup, f"--to={data}", *fault.site.peer_flags)
+    execute(fault.site.programs.blixardctl, "backup", "restore", backup, f"--to={data}", *flags,
+            *fault.site.peer_flags)
     return data
 
 
@@ -156,8 +158,9 @@ class Restore(Fault):
 
     duration_s = (2, 25)
     aftermath_s = 30
-    weight = 2
+    weight: ClassVar[float] = 2
     limit = 1
+    flags: tuple[str, ...] = ()
 
     def inject(self) -> None:
         self.claim(VOLUMES)
@@ -167,11 +170,14 @@ class Restore(Fault):
         backup = save_backup(self)
         backup_end = self.history.now()
         self.hold()
+        self.restore(backup, backup_start, backup_end)
+
+    def restore(self, backup: Path, backup_start: float, backup_end: float) -> None:
         with self.history.during(Kind.RESET, "restore", backup_start=backup_start, backup_end=backup_end):
             with contextlib.ExitStack() as stopped:
                 for replica in self.cluster.replicas:
                     stopped.enter_context(replica.service.killed())
-                data = unpack_backup(self, backup)
+                data = unpack_backup(self, backup, *self.flags)
                 for replica in self.cluster.replicas:
                     replica.replace_data(data)
                 self._stop_guests_of_copies()
