@@ -154,7 +154,7 @@ is_well
 
 follow "Back up"
 for id in 1 2 3; do lose "$id"; done
-follow Restore "blixardctl vm list"
+follow Restore "blixardctl node list"
 for id in 1 2 3; do
   cp -r restored "$disk/$id"
   start "$id"
@@ -164,9 +164,19 @@ is_well
 stop 1
 lose 2
 lose 3
-follow "Permanent quorum loss"
+follow "Permanent quorum loss" "blixardctl backup save survivor.backup"
+grep -q "backup restore --hold" "$disk/said" || fail "want the advice to restore, got $(cat "$disk/said")"
 start 1
 BLIXARD_ENDPOINTS=10.0.0.1:7000 is_well
+await blixardctl backup save nightly.backup
+lose 1
+rm -r restored
+follow Restore "blixardctl node list"
+for id in 1 2 3; do
+  cp -r restored "$disk/$id"
+  start "$id"
+done
+is_well
 
 # Under TLS, with the certificates that the guide makes.
 begin_secured() {

@@ -43,6 +43,17 @@ class HostPagesTest(PageTest):
         self.create("db-1")
         self.follow()
 
+    def test_backup(self) -> None:
+        self.open("backup.md", hosts="a b c", varying=(r"\d+ bytes", r"index \d+"))
+        for number, host in enumerate("abc", 1):
+            self.create(f"web-{number}", f"--node {host}")
+        self.shell("blixardctl vm stop web-1 --await")
+        self.follow(until="cluster problems")
+        self.shell("blixardctl vm start web-1 --await; blixardctl vm stop web-2 --await")
+        self.restore("nightly.backup")
+        self.follow()
+        self.wait_for("blixardctl cluster problems", "no problems")
+
     def test_ownership(self) -> None:
         self.open("ownership.md", hosts="a")
         self.create("web-1")

@@ -82,6 +82,16 @@ class PageTest(ClusterTest):
             time.sleep(1)
         return found
 
+    def restore(self, backup: str) -> None:
+        """Restarts the only replica on a held restore."""
+        address = self.addresses[0]
+        self.kill(address)
+        self.shell(f"blixardctl backup restore {backup} --hold --to held --peer 1={address}")
+        command = [re.sub("^--data-dir=.*", f"--data-dir={self.directory}/held", word)
+                   for word in self.replicas[address].args]
+        self.replicas[address] = self.enterContext(subprocess.Popen(command))
+        self.addCleanup(self.replicas[address].kill)
+
     def power_on(self, host: str, node: str = "") -> None:
         """Starts the agent of a host with 16 vCPUs, 64 GiB and the template `debian`."""
         if host not in self.hypervisors:
