@@ -129,6 +129,8 @@ void CheckFlagValues(const CLI::App& app, const std::vector<std::string>& words)
           EscapeText(absl::StrCat(name, " needs a value, but is followed by the flag ", value,
                                   "; if that is the value, write ", name, "=", value)));
     }
+    if (words[i - 1].ends_with('='))
+      PrintWarning(absl::StrCat(name, "= takes \"", value, "\"; check for an unset variable"));
   }
 }
 

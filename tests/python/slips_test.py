@@ -62,6 +62,7 @@ class CommandLineTest(SlipCase):
     def test_empty_value_warns(self) -> None:
         for flag in "--node", "--tenant":
             self.assertIn(f"{flag} has an empty value", self.warnings(f"vm list {flag} ''"))
+        self.assertIn('--node= takes "a"', self.warnings("vm list --node= a"))
         self.assertIn("--context has an empty value", self.warnings("--context '' vm list"))
         self.assertEqual(self.warnings("vm list --node a --stale"), "")
 
