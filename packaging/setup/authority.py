@@ -71,7 +71,7 @@ class Authority:
         certificate, key = stem.with_suffix(".pem"), stem.with_suffix(".key")
         for path in certificate, key:
             require(path.exists(), f"{path} is missing; restore it from your backup")
-        self.pem = certificate.read_bytes()
+        self.pem = certificate.read_bytes().rstrip() + b"\n"  # callers concatenate these
         self._stem, self._renews, self._key = stem, renews, _read_key(key)
         try:
             self._certificate = x509.load_pem_x509_certificate(self.pem)

@@ -7,7 +7,7 @@ from pathlib import Path
 import config_texts
 from authority import Authority, address_name, create_authority, role_name
 from inventory import INVENTORY, Inventory, Machine
-from managed_files import ManagedFiles, SetupError, write_file, write_json
+from managed_files import ManagedFiles, SetupError, require, write_file, write_json
 
 AUTHORITIES = ("replicas", "clients", "migration")
 
@@ -23,6 +23,9 @@ class ClusterDirectory:
         self._replicas, self._clients, self._migration = (
             Authority(root / "ca" / name, renews=renews) for name in AUTHORITIES)
         fence = root / "fence.toml"
+        # A blank one would replace the machines' copies, and so turn fencing off.
+        require(fence.exists() or not cluster.digests,
+                f"{fence} is missing; copy it back from a replica's directory in {root / 'machines'}")
         self._fence = fence.read_bytes() if fence.exists() else config_texts.fence_config(cluster).encode()
         try:
             nodes = tomllib.loads(self._fence.decode("utf-8-sig")).get("nodes", {})
@@ -78,4 +81,5 @@ class ClusterDirectory:
             write_file(home / name, Path(__file__).with_name(name).read_bytes(), mode)
         write_json(home / "machine.json", {
             "identity": f"machine {machine.name} of cluster {cluster.name} ({cluster.random_id})",
-            "address": machine.address, "packages": packages})
+            "address": machine.address, "packages": packages,
+            "data_dir": machine.data_dir if machine.replica_id else None})

@@ -14,7 +14,7 @@ def replica_config(cluster: Inventory, machine: Machine) -> str:
 # Setting names are the flags of blixardd serve. blixard-setup keeps this file once you have edited it.
 id = {machine.replica_id}
 peer = {json.dumps(peers)}
-data-dir = "/var/lib/blixard/{machine.replica_id}"
+data-dir = "{machine.data_dir}"
 tls = "only"
 tls-ca = "authorities.pem"
 tls-peer-ca = "replicas.pem"

@@ -28,6 +28,10 @@ class Machine:
         return f"{self.uri_host}:{self.port}"
 
     @property
+    def data_dir(self) -> str:
+        return f"/var/lib/blixard/{self.replica_id}"
+
+    @property
     def peer(self) -> str:
         return f"{self.replica_id}={self.endpoint}"
 
@@ -112,7 +116,8 @@ class Inventory:
     def _find_or_add(self, wanted: Machine) -> Machine:
         if known := self.find(wanted.name):
             require(known.address == wanted.address,
-                    f"{known.name} already has the address {known.address}; to replace it, add --remove {known.name}")
+                    f"{known.name} already has the address {known.address}; to replace it, add --remove {known.name}. "
+                    "If no machine is installed yet, delete the directory and start over instead")
             return known
         # Under two names, a host would lack its replica's label, and fencing it could cost the quorum.
         for other in self.machines:

@@ -102,6 +102,20 @@ class DirectoryTest(WorkstationTest):
         append(self.prod / "fence.toml", 'levels = [[{agent = "fence_dummy"}]]\n')
         self.assertIn("devices of a, b, d in", self.generate("--host d=127.0.0.4"))
 
+    def test_a_new_host_is_told_of_its_namesakes_power_device(self) -> None:
+        self.generate(THREE)
+        append(self.prod / "fence.toml", 'levels = [[{agent = "fence_dummy"}]]\n')
+        self.generate("--remove c")
+        self.assertIn("already has a power device for c", self.generate("--host c=127.0.0.4"))
+        self.assertNotIn("already has", self.generate("--replica c=127.0.0.4"))
+
+    def test_a_ca_file_may_lack_its_last_newline(self) -> None:
+        self.generate(THREE)
+        authority = self.prod / "ca/replicas.pem"
+        authority.write_text(authority.read_text().rstrip())
+        self.generate()
+        self.execute("openssl", "verify", "-CAfile", self.machines / "a/authorities.pem", "prod/operator.pem")
+
     def test_invalid_machines_are_usage_errors(self) -> None:
         for text in ["a", "=localhost", "..=localhost", "a/b=localhost", "a" * 64 + "=localhost", "a=", 'a=x"y',
                      "a=x\ny", "a=::1", "a=[abc]", "a=0.0.0.0", "a=127.0.0.256", "a=localhost:0", "a=localhost:65536"]:
@@ -124,7 +138,7 @@ class DirectoryTest(WorkstationTest):
         for name, content in [("setup.json", None), ("setup.json", b"{"), ("setup.json", b"{}"),
                               ("ca/clients.key", None), ("ca/clients.key", b""), ("ca/clients.pem", b""),
                               ("ca/clients.key", intact["ca/replicas.key"]),
-                              ("fence.toml", b"["), ("fence.toml", b"nodes = 1")]:
+                              ("fence.toml", None), ("fence.toml", b"["), ("fence.toml", b"nodes = 1")]:
             (self.prod / name).unlink()
             if content is not None:
                 (self.prod / name).write_bytes(content)

@@ -6,7 +6,7 @@ from workstation import THREE, WorkstationTest, append, snapshot
 
 SHIPPED = b"# as shipped\n"
 CONFIG_FILES = {"blixard": ["blixardd.conf", "fence.toml"], "blixard-agent": ["agent.conf"]}
-ENTER = """umask 077; mount --bind etc /etc; mount -t tmpfs run /run; ip link set lo up
+ENTER = """umask 077; mount --bind etc /etc; mount --bind lib /var/lib; mount -t tmpfs run /run; ip link set lo up
 DPKG_ADMINDIR=$PWD exec "$@" """
 
 
@@ -17,6 +17,7 @@ class InstallerTest(WorkstationTest):
             self.skipTest("needs root, namespaces, dpkg and iproute2")
         self.etc = self.home / "etc"
         (self.etc / "blixard").mkdir(parents=True)
+        (self.home / "lib").mkdir()
         users = {"root": 0, "blixard": 901, "blixard-agent": 902}.items()
         (self.etc / "passwd").write_text("".join(f"{name}:x:{uid}:{uid}::/:\n" for name, uid in users))
         (self.etc / "group").write_text("".join(f"{name}:x:{uid}:\n" for name, uid in users))
@@ -83,6 +84,15 @@ class InstallerTest(WorkstationTest):
         self.install()
         self.expect_refusal("is for machine b of cluster prod", "prod/machines/b")
         self.expect_refusal("is for machine a of cluster staging", "staging/machines/a")
+
+    def test_the_data_of_an_earlier_cluster_is_not_inherited_unannounced(self) -> None:
+        self.install()
+        (self.home / "lib/blixard/1").mkdir(parents=True)
+        (self.home / "lib/blixard/1/log").touch()
+        self.assertNotIn("holds", self.install())
+        self.generate(THREE, directory="again")
+        self.expect_refusal("/var/lib/blixard/1 holds", "again/machines/a")
+        self.assertIn("warning: /var/lib/blixard/1 holds", self.install("--force", source="again/machines/a"))
 
     def test_an_incomplete_copy_changes_nothing(self) -> None:
         (self.machines / "a/agent.conf").unlink()
