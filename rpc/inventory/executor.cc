@@ -138,7 +138,8 @@ std::vector<absl::Status> SendChanges(const Plan& plan, PlacementClient& client,
 void AddToReport(const Change& change, const absl::Status& result, v1::ImportReport& report) {
   report.add_changes(change.text);
   if (!result.ok()) {
-    report.add_troubles(ValidText(absl::StrCat(change.text, ": ", result.message())));
+    report.add_troubles(
+        ValidText(absl::StrCat(change.source, change.text, ": ", result.message())));
   } else if (change.stage == Stage::kCreate || change.stage == Stage::kPlace) {
     report.set_created(report.created() + 1);
   } else if (change.stage == Stage::kDelete) {

@@ -34,9 +34,12 @@ void AddPreconditions(v1::Precondition read, std::vector<Request>& requests) {
 }
 
 void Plan::Add(const Item& item, const Match& match, Change change) {
+  const auto locate = [&] {
+    return absl::StrCat(item.where, item.name.empty() ? "" : " " + Quoted(item.name), ": ");
+  };
+  if (!change.resizes.empty()) change.source = locate();
   if (!item.error.empty()) {
-    failures.push_back(absl::StrCat(item.where, item.name.empty() ? "" : " " + Quoted(item.name),
-                                    ": ", item.error));
+    failures.push_back(locate() + item.error);
     if (change.requests.empty()) return;
   }
   for (const std::string& warning : item.warnings) warnings.Add(warning, match.name);

@@ -67,6 +67,7 @@ struct Change {
   // The positions of the requests that resize a VM, with the results that a dry run reports. A real
   // run sends them regardless, and goes on if the cluster refuses the size.
   std::map<size_t, absl::Status> resizes{};
+  std::string source{};  // of a resize: the file, line and name, for its refusal
 };
 
 struct Plan {
