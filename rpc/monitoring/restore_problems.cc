@@ -31,6 +31,18 @@ std::string AdviseAdoption(const scheduler::stored::UnknownGuest& guest, absl::s
                       guest.template_name().empty() ? " --template TEMPLATE" : "");
 }
 
+// The request of a preempted VM cannot be cancelled, and the VMs of a gang cannot be deleted.
+std::string AdviseOnRequest(const scheduler::stored::Operation& request,
+                            const scheduler::stored::Record& record) {
+  const std::string command =
+      record.submission().vm() == 0
+          ? absl::StrCat("operation cancel ", record.id())
+          : absl::StrCat("vm delete ", request.tenant(), request.tenant().empty() ? "" : "/",
+                         request.subject(), " --keep-disks");
+  return absl::StrCat("recorded as pending; run blixardctl ", command,
+                      " if it was placed or cancelled since, and then cluster release-restored");
+}
+
 }  // namespace
 
 void AddRestoreProblems(const scheduler::ClusterState& state, scheduler::NodeId node,
@@ -67,9 +79,7 @@ void AddHeldRequests(const scheduler::ClusterState& state, ProblemList& list) {
                          const scheduler::stored::Operation& request = table.operation(record.id());
                          if (request.kind() != scheduler::stored::Operation::PLACE) return true;
                          list.Add(v1::Problem::UNCONFIRMED_VM, request.subject(),
-                                  "recorded as pending; delete it if it was placed or cancelled "
-                                  "since, and then run blixardctl cluster release-restored",
-                                  request.tenant());
+                                  AdviseOnRequest(request, record), request.tenant());
                          return true;
                        });
 }

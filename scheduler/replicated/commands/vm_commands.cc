@@ -120,13 +120,23 @@ bool EndDoubtOfFirstRun(const Editor& editor, PlacedVmRecord& guest) {
   return true;
 }
 
+bool IsKnownToReachDisks(const Editor& editor, const PlacedVmRecord& guest, NodeId node) {
+  const std::optional<stored::Disks> disks = editor.FindDisks(guest);
+  return disks && lifecycle::FindDiskReach(editor.table(), editor.fleet(), node, *disks) ==
+                      lifecycle::DiskReach::kKnown;
+}
+
 // An operator decides the state of an unconfirmed VM only once it is known where its guest is.
 Result CheckGuestIsFound(const Editor& editor, const PlacedVmRecord& guest) {
   using lifecycle::Finding;
   if (!IsUnconfirmed(guest.record)) return {};
-  const Finding::Kind found = lifecycle::FindGuest(editor.table(), guest.id()).kind;
+  const auto [found, node] = lifecycle::FindGuest(editor.table(), guest.id());
+  // The recorded node might boot an outdated copy of the disks.
+  const bool may_have_other_disks =
+      found == Finding::kStoppedElsewhere && !IsKnownToReachDisks(editor, guest, node);
   const bool is_open = editor.table().is_restoring() || found == Finding::kUnreported ||
-                       found == Finding::kRunningElsewhere || found == Finding::kSeveralCopies;
+                       found == Finding::kRunningElsewhere || found == Finding::kSeveralCopies ||
+                       may_have_other_disks;
   if (!is_open || found == Finding::kRunning) return {};
   return Refuse(OutcomeCode::kUnsuitable, "VM \"", guest.record.name(), "\" is unconfirmed: ",
                 lifecycle::ExplainUnconfirmed(editor.table(), editor.fleet(), guest.id()));

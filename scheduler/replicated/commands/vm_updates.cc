@@ -26,6 +26,7 @@
 #include "scheduler/replicated/lifecycle/controllers/submission.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
+#include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
 #include "scheduler/replicated/lifecycle/editor/user_data.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/request_builder.h"
@@ -280,8 +281,12 @@ Result DeletePendingVm(Editor& editor) {
   if (editor.table().operation(operation).total() > 1)
     return Refuse(OutcomeCode::kUnsuitable, "it is part of a pending gang; cancel operation ",
                   operation);
-  if (const stored::Submission& request = editor.table().submission(operation); request.vm() != 0)
+  if (stored::Submission request = editor.table().submission(operation); request.vm() != 0) {
+    // It may have run again since the backup, and is then deleted only to adopt its guest.
+    if (lifecycle::IsRequestHeld(editor.table(), operation))
+      request.mutable_config()->set_keep_disks(true);
     lifecycle::StartDeletion(editor, request);
+  }
   lifecycle::CancelOperation(editor, operation);
   return {};
 }

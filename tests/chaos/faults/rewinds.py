@@ -36,6 +36,10 @@ class HeldRestore(Restore):
         while self.sleep(1):
             with self.client.attempt():
                 self.client.ctl("cluster", "start-restored", "--yes")
+                for vm in self.client.api.list_vms():
+                    # The cluster does not know that the VMs which move have shared storage.
+                    if vm.status.unconfirmed and "found stopped on" in vm.status.message:
+                        self.client.ctl("vm", "unblock", f"{vm.tenant or 'default'}/{vm.name}", "--yes")
                 return
 
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "tests/scheduler/lifecycle/disks_fixture.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -135,6 +136,26 @@ TEST_F(HeldRestoreTest, StoppedDomainOnAnotherHostIsListed) {
   ExpectDown();
 }
 
+TEST_F(HeldRestoreTest, VmStartsWhereItLastRanUnlessItsStorageIsKnownToBeShared) {
+  const std::string backup = Snapshot();
+  Perform(calls::Stop("db"));
+  hosts["a"].definitions.clear();
+  Define("b").set_stopped(true);
+  Hold(backup);
+  for (const Call& call : {calls::Start("db"), calls::Restart("db"), calls::Stop("db")})
+    ExpectRefused(call, OutcomeCode::kUnsuitable, "vm migrate db --to b --already-done");
+  Perform(RecordMove("b"));
+  Perform(calls::Start("db"));
+  ExpectRunsOnlyOn("db", "b");
+}
+
+TEST_F(HeldRestoreTest, SecondDomainIsNotTakenForAMove) {
+  Perform(calls::Stop("db"));
+  Define("b").set_stopped(true);
+  Hold(Snapshot());
+  ExpectListed("both hosts have its domain");
+}
+
 TEST_F(HeldRestoreTest, LaterReportConfirms) {
   hosts["b"].claimed_vm = VmIdOf("db");
   Hold(Snapshot());
@@ -205,6 +226,35 @@ TEST_F(HeldRestoreTest, VmThatHasNeverRunStartsOnRequestOnceAllHostsHaveReported
     ExpectRunsOnlyOn("spare", "a");
     Perform(calls::Delete("spare"));
   }
+}
+
+class HeldDisksTest : public DisksTest {};
+
+TEST_F(HeldDisksTest, DeletingAHeldPreemptedVmKeepsItsDisks) {
+  Do(calls::SetCordoned("c", true));
+  const uint64_t id = BootWith(30, {.preemptible = true, .disk_gib = 5});
+  DoAndWait(calls::Submit("high", {.vcpus = 8, .node = "a", .priority = 1, .preempt = true}));
+  ASSERT_EQ(NodeOf("db"), "");
+  RestoreAndHold(Snapshot());
+  Wait(kLease);
+  DoAndWait(calls::Delete("db"));
+  EXPECT_THAT(hosts.releases("db"), testing::IsEmpty());
+  EXPECT_EQ(table().disks(id).state(), stored::Disks::KEPT);
+}
+
+TEST_F(HeldDisksTest, VmThatMovedWithinItsPoolStartsOnItsRecordedNode) {
+  const uint64_t id = BootWith(3);
+  const std::string backup = Snapshot();
+  DoAndWait(calls::Stop("db"));
+  stored::UnknownGuest& guest = hosts["c"].definitions[id];
+  guest.set_vm(id);
+  guest.set_owner_id(table().cluster().owner().id());
+  guest.set_stopped(true);
+  RestoreAndHold(backup);
+  Wait(kLease);
+  EXPECT_THAT(Status("db").message, testing::HasSubstr("found stopped on c"));
+  DoAndWait(calls::Start("db"));
+  ExpectRunsOnlyOn("db", "a");
 }
 
 }  // namespace

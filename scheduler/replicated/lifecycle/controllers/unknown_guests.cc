@@ -41,9 +41,10 @@ Result CheckVmIdIsFree(const Editor& editor, uint64_t id) {
                   deletions[0], " first");
   }
   if (IsVmIdInUse(editor, id)) {
-    return Refuse(
-        OutcomeCode::kUnsuitable, "VM ID ", id,
-        " belongs to an existing VM; record its move with blixardctl vm migrate --already-done");
+    return Refuse(OutcomeCode::kUnsuitable, "VM ID ", id, " belongs to an existing VM; ",
+                  editor.state().HasVm(VmId{id})
+                      ? "record its move with blixardctl vm migrate --already-done"
+                      : "it is pending, so first run blixardctl vm delete --keep-disks for it");
   }
   return {};
 }

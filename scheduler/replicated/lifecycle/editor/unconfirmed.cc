@@ -50,6 +50,11 @@ std::string AdviseOnFinding(const LifecycleTable& table, uint64_t id, const Find
   const stored::VmRecord& vm = table.vm(id);
   const std::string name = absl::StrCat(vm.tenant(), vm.tenant().empty() ? "" : "/", vm.name());
   if (found.kind == Finding::kSeveralCopies) return "shut down all copies but one on their hosts";
+  if (found.kind == Finding::kStoppedElsewhere && vm.unconfirmed() == stored::VmRecord::PRESENT) {
+    return absl::StrCat("both hosts have its domain; run blixardctl vm unblock ", name,
+                        " if it last ran on its recorded node, else vm migrate --to ", node,
+                        " --already-done");
+  }
   if (found.node != NodeId{vm.node()}) {
     return absl::StrCat("run blixardctl vm migrate ", name, " --to ", node, " --already-done",
                         table.disks(id).local() ? " --disks-moved" : "");
