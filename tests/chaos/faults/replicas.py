@@ -169,8 +169,12 @@ class Restore(Fault):
         backup_start = self.history.now()
         backup = save_backup(self)
         backup_end = self.history.now()
-        self.hold()
+        self.move_on()
         self.restore(backup, backup_start, backup_end)
+
+    def move_on(self) -> None:
+        """What happens between the backup and the restore."""
+        self.hold()
 
     def restore(self, backup: Path, backup_start: float, backup_end: float) -> None:
         with self.history.during(Kind.RESET, "restore", backup_start=backup_start, backup_end=backup_end):

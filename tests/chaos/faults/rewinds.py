@@ -2,8 +2,11 @@
 import contextlib
 import time
 
+from blixard import v1
+
 from ..activity import Fault, Skipped
 from ..history import LEASE_S, Kind, Span
+from ..lab.clients import operation
 from ..lab.site import execute
 from .replicas import VOLUMES, Restore, save_backup
 
@@ -16,7 +19,7 @@ def require_level(fault: Fault) -> None:
 
 
 class HeldRestore(Restore):
-    """Restores with --hold, perhaps while an agent is stopped. Later, the operator starts what should run."""
+    """Restores with --hold while an agent is stopped. Later, the operator starts what should run."""
 
     aftermath_s = 45
     flags = ("--hold",)
@@ -26,11 +29,19 @@ class HeldRestore(Restore):
         super().inject()
         self.review()
 
+    def move_on(self) -> None:
+        """Stops the oldest VM. Its tenant leaves that alone, and so does not settle the difference."""
+        vms = {name: vm for name, vm in self.history.statuses[-1].vms.items() if name.startswith("vm-")}
+        if name := min(vms, key=lambda each: int(each.removeprefix("vm-")), default=""):
+            with self.client.attempt(), operation(self.history, Kind.STOP, name):
+                self.client.api.set_vm_state(tenant=vms[name]["tenant"], name=name, desired=v1.VM_STATE_STOPPED)
+        self.hold()
+
     def review(self) -> None:
         reset = self.history.find(Kind.RESET)[-1]
         held = self.history.add(Span(Kind.HELD, "", reset.end))
-        with self.pick_busy_host().agent.killed() if self.random.random() < 0.5 else contextlib.nullcontext():
-            self.sleep(4 * LEASE_S)
+        with self.pick_busy_host().agent.killed():
+            self.sleep(self.random.choice([1, 4]) * LEASE_S)
         self.sleep(3 * LEASE_S)
         self.history.end(held)
         while self.sleep(1):
