@@ -123,12 +123,16 @@ TEST_F(MarksTest, NoProgramRunsBesideAForeignDomain) {
   EXPECT_EQ(host.count("Prepare 1") + host.count("Release 1"), 0);
 }
 
-TEST_F(MarksTest, StoppedDomainIsListedWithItsName) {
-  guest_.Settle(OldVm("ours", kRun, 5));
+TEST_F(MarksTest, StoppedDomainIsListedWithItsNameSizeAndTemplate) {
+  Assignment order = OldVm("ours", kRun, 5);
+  order.vcpu_milli = 1500;
+  order.disk_gib = 7;
+  guest_.Settle(order);
   guest_.Settle(OldVm("ours", kStop, 6));
   EXPECT_TRUE(host_.ListActive().value().empty());
   EXPECT_THAT(host_.ListDefined(),
-              ::testing::ElementsAre(DefinedGuest{kVm, "blue/web", "ours", true, 5}));
+              ::testing::ElementsAre(DefinedGuest{kVm, "blue/web", "ours", true, 5, 1500,
+                                                  order.memory_mib, 7, order.template_name}));
 }
 
 TEST(HostIdTest, DependsOnlyOnTheMachineAndTheLibvirtInstance) {

@@ -140,16 +140,18 @@ bool IsRequestHeld(const LifecycleTable& table, uint64_t id) {
 std::string ExplainUnconfirmed(const LifecycleTable& table, const Fleet& fleet, uint64_t id) {
   const stored::VmRecord& vm = table.vm(id);
   const Finding found = FindGuest(table, id);
-  const std::string node(fleet.name(found.node));
+  // A snapshot may be corrupt.
+  const auto name_of = [&](NodeId each) { return fleet.Contains(each) ? fleet.name(each) : ""; };
+  const std::string node(name_of(found.node));
   const std::string difference =
       absl::StrCat("recorded as ", IsRecordedToRun(vm) ? "running" : "stopped", " on ",
-                   fleet.name(NodeId{vm.node()}), ", ", DescribeFinding(found, node),
+                   name_of(NodeId{vm.node()}), ", ", DescribeFinding(found, node),
                    vm.message_node() == vm.node() ? " (" + vm.message() + "); " : "; ");
   if (!table.is_restoring() && found.kind != Finding::kUnreported)
     return difference + AdviseOnFinding(table, id, found, node);
   const NodeId late{table.is_restoring() ? static_cast<uint32_t>(*table.unreported_nodes().begin())
                                          : vm.node()};
-  return absl::StrCat(difference, "waiting for node \"", fleet.name(late),
+  return absl::StrCat(difference, "waiting for node \"", name_of(late),
                       "\" to report or be fenced after the restore");
 }
 
