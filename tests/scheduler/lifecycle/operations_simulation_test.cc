@@ -189,6 +189,9 @@ void Heal(Shared& shared, uint64_t seed, Coverage& coverage) {
   cluster.Elect();
   cluster.Wait(1);
   EXPECT_EQ(progress(), before);
+  // The balancer is off by now, and its rounds for overload marks would take half of the run time.
+  if (!cluster.table().settings().load_aware_placement())
+    cluster.Do(calls::Configure([](stored::Settings& all) { all.set_load_interval_seconds(300); }));
   RunDrills(hosts, cluster.Snapshot(), shared.backup, seed, coverage);
 }
 
