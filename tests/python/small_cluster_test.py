@@ -30,7 +30,6 @@ class SmallClusterTest(ClusterTest):
         self.start(1)
         self.add_nodes("a")
         manifest = "vms: [{name: web, vcpu: 1, memory: 1%s}]"
-        self.ctl("apply -f -", stdin=manifest % "")
         self.ctl("apply -f -", stdin=manifest % ", policy: balanced")
         self.ctl("diff -f -", stdin=manifest % "")
         self.client.update_settings(settings={"default_policy": "MOST_AVAILABLE"})

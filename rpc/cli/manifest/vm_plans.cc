@@ -17,10 +17,13 @@
 namespace blixard::rpc::manifest {
 namespace {
 
-// Older exports leave out `balanced`, which makes no difference while that is the cluster's
-// default.
+// Stating `balanced` changes nothing while that is the cluster's default, and older exports leave
+// it out.
 bool HasEquivalentPolicy(const PlanBuilder& builder, const Vm& stated, const v1::Vm& live) {
-  return stated.policy().empty() && live.needs().policy() == scheduler::kDefaultPolicy &&
+  const auto is_balanced = [](const std::string& policy) {
+    return policy.empty() || policy == scheduler::kDefaultPolicy;
+  };
+  return is_balanced(stated.policy()) && is_balanced(live.needs().policy()) &&
          !live.status().has_default_policy() &&
          builder.files.manifest().settings().default_policy() == v1::ClusterSettings::BALANCED;
 }
