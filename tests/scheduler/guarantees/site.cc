@@ -60,8 +60,11 @@ void Site::AbandonImportedVms() {
 void Site::DeleteAbandonedVms() {
   for (const std::string& vm : std::set(truth_.intent.abandoned_vms)) {
     LogChange("vm delete ", vm);
-    if (!Request(calls::SetProtected(vm, false)) || Request(calls::Delete(vm)))
+    if (!Request(calls::SetProtected(vm, false)) || Request(calls::Delete(vm))) {
       truth_.intent.abandoned_vms.erase(vm);
+    } else if (view_.Status(vm).observed == stored::VM_MIGRATING) {
+      Request(calls::Abort(vm));
+    }
   }
 }
 

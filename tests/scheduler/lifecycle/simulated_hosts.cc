@@ -39,6 +39,7 @@ void SimulatedHosts::Transfer(Host& host) {
         transfer_seconds_ * host.sizes[transfer.first].vcpu_milli / 1000)
       return false;
     host.sent_seconds.erase(transfer.first);
+    if (!hosts_.contains(transfer.second)) return true;  // a node without an agent receives nothing
     Host& target = hosts_.at(transfer.second);
     if (!target.has_joined || target.fails_transfers || !host.running.contains(transfer.first))
       return true;
