@@ -85,6 +85,19 @@ TEST_F(SmallClusterTest, CapacityCheckFindsThePackingOfTheRecovery) {
   EXPECT_EQ(Op(PowerOffAndFence("a")).state(), stored::Operation::SUCCEEDED);
 }
 
+TEST_F(SmallClusterTest, RecoveryFindsThePackingOfTheCapacityCheckForTiedVms) {
+  Do(calls::Configure([](Settings& all) { all.set_default_policy(Settings::MOST_AVAILABLE); }));
+  Do(calls::AddGroup("tied", {.kind = GroupRuleKind::kTogether}));
+  AddHosts("a", 9);
+  Boot("first", {.vcpus = 4, .priority = 1});
+  Boot("x", {.vcpus = 4, .group = "tied"});
+  Boot("y", {.group = "tied"});
+  AddHosts("b", 5);
+  AddHosts("c", 4);
+  EXPECT_TRUE(PredictLossOfA().is_absorbed());
+  EXPECT_EQ(Op(PowerOffAndFence("a")).state(), stored::Operation::SUCCEEDED);
+}
+
 TEST_F(SmallClusterTest, StoppedVmLeavesTheRoomOfRunningOnes) {
   FillForDrain(6);
   const Call drain = calls::Drain("a", stored::EVICTION_STOP);

@@ -69,6 +69,8 @@ struct PlayedForecast {
   Forecast forecast;
   // The most urgent lost VM that gets no room, but fits ForecastOptions::without_node.
   std::optional<PlacedVmRecord> stranded;
+  // A lost VM that gets no room fits alone, or may fit with the VMs that it is tied to.
+  bool is_worth_searching = false;
 };
 
 // Its transaction rolls back on destruction.
@@ -93,13 +95,16 @@ class Forecaster {
         PlayNextDrain();
       }
     }
+    bool is_worth_searching = false;
     for (const ResidentVm& vm : left_over) {
       Transaction alone(engine_.journal);
       if (Move({vm}, Tier::kRecovery).empty()) forecast_.vms.back().is_standby = true;
+      is_worth_searching |= !FindTyingGroups(engine_.ledger.groups(), vm.claim).empty();
     }
+    is_worth_searching |= std::ranges::any_of(forecast_.vms, &Forecast::Vm::is_standby);
     forecast_.scope = options_.scope;
     held_.Charge(effort_);
-    return {std::move(forecast_), std::move(stranded_)};
+    return {std::move(forecast_), std::move(stranded_), is_worth_searching};
   }
 
  private:
@@ -389,7 +394,7 @@ PlayedForecast PlayGreedyPacking(const Editor& editor, const ForecastOptions& op
 // Holds are not replicated, so a new leader must search for the packing that was kept free.
 PlayedForecast PlayBestPacking(const Editor& editor, const ForecastOptions& options) {
   PlayedForecast greedy = PlayGreedyPacking(editor, options);
-  if (std::ranges::none_of(greedy.forecast.vms, &Forecast::Vm::is_standby)) return greedy;
+  if (!greedy.is_worth_searching) return greedy;
   PlayedForecast searched = Forecaster(editor, options, Packing::kSearched).Run();
   if (ScoreForecast(searched.forecast) > ScoreForecast(greedy.forecast)) return searched;
   return greedy;
