@@ -150,16 +150,20 @@ std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
     const bool is_held_by_budget =
         !lifecycle::IsAtRest(record) &&
         std::ranges::any_of(GroupsOf(claim), [&](auto group) { return exhausted.contains(group); });
+    // Its step would be skipped, and the balancer would plan it again in every round.
+    const bool has_stray_copy = purpose == Purpose::kRebalance &&
+                                lifecycle::FindStrayCopy(parts_->state.lifecycle(), id) != kNoNode;
     const lifecycle::VmRef vm = {
         .spec = claim.vm, .record = &record, .id = id, .node = placement.node};
-    residents.push_back(
-        {.id = id,
-         .claim = requests.Build(parts_->arena, claim, vm),
-         .holding = placement.holding(),
-         .priority = record.options().priority(),
-         .is_movable = !is_held_by_budget && !FindMoveBlocker(parts_->state, vm, rules),
-         .previous_node = NodeId{record.rebalanced_from()},
-         .is_stopped = !lifecycle::ShouldRun(record)});
+    residents.push_back({.id = id,
+                         .claim = requests.Build(parts_->arena, claim, vm),
+                         .holding = placement.holding(),
+                         .priority = record.options().priority(),
+                         .is_movable = !is_held_by_budget &&
+                                       !FindMoveBlocker(parts_->state, vm, rules) &&
+                                       !has_stray_copy,
+                         .previous_node = NodeId{record.rebalanced_from()},
+                         .is_stopped = !lifecycle::ShouldRun(record)});
     // A dead host sends no samples, and an election or a late fence loses those that it has sent.
     if (purpose == Purpose::kFailover) residents.back().claim.load[1] = 0;
   }
