@@ -205,7 +205,7 @@ auto PlannedState::ReadVms(const Visit& visit) const {
 }
 
 std::optional<VmPlacement> PlannedState::ReadApplied(const VmKey& key,
-                                                     TextNumber VmTexts::*text) const {
+                                                     TextNumber VmTexts::* text) const {
   return ReadVms([&](const VmTable& vms, const SharedTexts& texts) -> std::optional<VmPlacement> {
     const uint32_t slot = FindSlot(vms, texts, key);
     if (slot == VmTable::kNoSlot) return std::nullopt;

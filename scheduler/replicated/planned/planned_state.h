@@ -215,7 +215,7 @@ class PlannedState {
   template <class Visit>
   auto ReadVms(const Visit& visit) const;
   // Also reads one of the VM's texts into text_.
-  std::optional<VmPlacement> ReadApplied(const VmKey& key, TextNumber VmTexts::*text) const;
+  std::optional<VmPlacement> ReadApplied(const VmKey& key, TextNumber VmTexts::* text) const;
   // Reuses the capacity of `candidates`.
   void ForEachVmOn(NodeId node, std::vector<VmName>& candidates,
                    absl::FunctionRef<void(const VmKey&, const KnownVm&)> visit) const;
