@@ -243,7 +243,8 @@ TEST_P(LeaseChangesTest, NoRunningAgentIsOverdueInARandomSchedule) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(, LeaseChangesTest, testing::Values(kAutomationLevel, kNewestLevel),
+INSTANTIATE_TEST_SUITE_P(, LeaseChangesTest,
+                         testing::Values(kAutomationLevel, kSafetyLevel, kNewestLevel),
                          testing::PrintToStringParamName());
 
 // Unlike the cluster's driver, this one outlives elections, as in a replica that keeps running.
