@@ -166,6 +166,14 @@ class PythonArgumentsTest(SlipCase):
         self.client.delete_vm(self.client.get_vm(vm))
         self.assertFalse(list(self.client.list_vms()))
 
+    def test_tenant_none_is_the_clients_tenant_except_in_a_filter(self) -> None:
+        ci = self.client.with_options(tenant="ci")
+        ci.create_vm(name="db", resources=SMALL, tenant=None)
+        self.assertEqual(ci.get_vm(name="db", tenant=None).tenant, "ci")
+        self.assertCountEqual([vm.tenant for vm in ci.list_vms(tenant=None)], ["ci", ""])
+        ci.delete_vm(name="db", tenant=None)
+        self.assertEqual([vm.tenant for vm in self.client.list_vms()], [""])
+
     def test_other_objects_go_only_to_their_own_methods(self) -> None:
         client = self.client
         client.create_group(name="db", rules=[{"kind": "APART"}])
