@@ -15,7 +15,7 @@
 namespace blixard::rpc {
 namespace {
 
-constexpr char kVersion[] = "0.4.0";
+constexpr char kVersion[] = "0.5.0";
 constexpr int kOutputLost = 1;
 constexpr int kWrongUsage = 2;
 
