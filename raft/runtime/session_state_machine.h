@@ -85,6 +85,7 @@ class SessionStateMachine : public StateMachine {
   const uint64_t max_remembered_bytes_;
   std::optional<RememberedRequests> remembered_;  // of clients that give terms; from level 1 on
   std::atomic<int64_t> published_time_{-1};       // for log_time; below 0: none
+  bool has_logged_malformed_ = false;
 
   // Of the entry being applied; kept for their capacity.
   std::vector<Waiting> new_;  // in the order in which `inner_` sees them

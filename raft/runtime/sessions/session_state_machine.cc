@@ -211,7 +211,15 @@ void SessionStateMachine::Apply(EntryId id, absl::string_view payload, OutcomeSi
 void SessionStateMachine::Admit(absl::string_view request, size_t position, LogIndex at,
                                 OutcomeSink& outcomes) {
   const absl::StatusOr<SessionRequest> decoded = DecodeSessionRequest(request);
-  if (!decoded.ok()) return Answer(position, {.status = SessionStatus::kMalformed}, outcomes);
+  if (!decoded.ok()) {
+    // No client reads the outcome of a replayed entry. Any client can commit such bytes, so they
+    // must not stop the replica.
+    LOG_IF(ERROR, !std::exchange(has_logged_malformed_, true))
+        << "skipping a request without a session header at log index " << at.value
+        << ", and any later ones. If the log was written without sessions, the state is "
+           "incomplete: stop, and restart without them";
+    return Answer(position, {.status = SessionStatus::kMalformed}, outcomes);
+  }
   if (decoded->id.has_value()) return AdmitRequest(*decoded, position, at, outcomes);
   Answer(position, {.status = SessionStatus::kRegistered, .client = sessions_.Register(at)},
          outcomes);

@@ -1,5 +1,6 @@
 #include "raft/runtime/session_state_machine.h"
 
+#include <glog/logging.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -149,6 +150,16 @@ TEST(SessionStateMachineTest, WhatMustNotBeAppliedIsAnsweredAndIsNot) {
               ElementsAre("expired", "unknown session", "malformed", "malformed",
                           "applied 2:in the window"));
   EXPECT_THAT(replica.journal.requests(), ElementsAre("new", "in the window"));
+}
+
+TEST(SessionStateMachineTest, LogWithoutSessionsIsReportedOnce) {
+  const auto errors = [] { return google::LogMessage::num_messages(google::GLOG_ERROR); };
+  const int64_t before = errors();
+  Replica replica;
+  replica.Apply({Registration(), Request(1, 1, "put a")});
+  EXPECT_EQ(errors(), before);
+  EXPECT_THAT(replica.Apply({"put b", "put c"}), ElementsAre("malformed", "malformed"));
+  EXPECT_EQ(errors(), before + 1);
 }
 
 TEST(SessionStateMachineTest, AnOutcomeThatIsNotSetIsEmptyThenAndLater) {
