@@ -86,6 +86,20 @@ TEST_F(RolloutRoomTest, NodeStaysForAVmThatWouldTakeTheRoomOfAnother) {
   ExpectRecovery();
 }
 
+TEST_F(RolloutRoomTest, NodeThatARestoreLeftCordonedReturnsForALostVm) {
+  AddMaintainedHost(8);
+  Boot("lost", {.vcpus = 8, .node = "z"});
+  Do(calls::Maintain({.selector = {{.key = "old", .values = {"yes"}}}, .runs_command = false}));
+  Wait(5);
+  RestoreBackup(Snapshot());
+  Wait(10);
+  LoseZDuringPause();
+  ASSERT_TRUE(Op(PowerOffAndFence("z")).blocked());
+  Do(calls::Steer(Event::RESUME));
+  Wait(5);
+  ExpectRunsOnlyOn("lost", "a");
+}
+
 TEST_F(RolloutRoomTest, NodeStaysForAVmThatFitsElsewhereOnlyUntilItsSamplesExpire) {
   OvercommitB(1);
   LoseZDuringPause();

@@ -92,7 +92,7 @@ class Rollout {
       node.set_owns_drain(editor_.table().operation(node.drain()).rollout() == id_);
     }
     if (is_stopping() && node.phase() <= Progress::EMPTY) {
-      Withdraw(node);
+      if (node.phase() != Progress::QUEUED) Withdraw(node);
       return std::nullopt;
     }
     if (const auto needed = node.phase() <= Progress::EMPTY
@@ -172,10 +172,11 @@ class Rollout {
     return Waits(node, "it is being drained");
   }
 
-  // Returns a node that was not handed over to service.
+  // Returns a node that was not handed over to service. A queued one can be cordoned if a restore
+  // has ended an earlier operation.
   void Withdraw(Progress& node) {
-    if (node.phase() == Progress::QUEUED) return;
     const NodeId id{node.id()};
+    if (node.phase() == Progress::QUEUED && editor_.table().node(id).cordoned_by() == 0) return;
     const uint64_t drain = FindOperation(editor_, stored::Operation::DRAIN, id);
     // Another drain is an operator's, who wants the node empty.
     const bool is_wanted_empty = drain != 0 && (drain != node.drain() || !node.owns_drain());
