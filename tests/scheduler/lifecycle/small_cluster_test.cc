@@ -138,6 +138,20 @@ TEST_F(SmallClusterTest, BlockedDrainHoldsRoomOnlyAgainstStoppedVms) {
   ExpectRunningVmsMoved(Do(calls::Drain("a", stored::EVICTION_STOP)));
 }
 
+TEST_F(SmallClusterTest, StoppedVmLeavesTheRoomOfAnArrivingOne) {
+  AddHostsWithTemplate("abc");
+  Add("other", {.vcpus = 4, .node = "c"});
+  Add("x", {.vcpus = 4, .node = "b"});
+  AddStopped("old", {.node = "a"});
+  Do(calls::SetCordoned("b", true));
+  Do(calls::Migrate("x", "a"));
+  while (Status("x").observed != stored::VM_MIGRATING) Wait(1);
+  const uint64_t id = Do(calls::Drain("a", stored::EVICTION_STOP));
+  Wait(60);
+  ExpectRunsOnlyOn("x", "c");
+  EXPECT_EQ(Op(id).state(), stored::Operation::SUCCEEDED) << Op(id).reason();
+}
+
 TEST_F(SmallClusterTest, StoppedVmDoesNotWaitForTheNextDrainOfItsRollout) {
   AddHostsWithTemplate("ab");
   AddStopped("old", {.vcpus = 4, .node = "a"});
