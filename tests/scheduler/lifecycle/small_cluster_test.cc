@@ -152,6 +152,24 @@ TEST_F(SmallClusterTest, StoppedVmLeavesTheRoomOfAnArrivingOne) {
   EXPECT_EQ(Op(id).state(), stored::Operation::SUCCEEDED) << Op(id).reason();
 }
 
+TEST_F(SmallClusterTest, RestoreFollowsMovedGuestsBeforeItRecoversLostOnes) {
+  AddHostsWithTemplate("abd");
+  for (const std::string node : {"a", "b"}) Add(node + "-x", {.vcpus = 2, .node = node});
+  Add("moved", {.vcpus = 4, .node = "a"});
+  Add("urgent", {.vcpus = 6, .node = "d", .priority = 1});
+  Add("small", {.vcpus = 2, .node = "d"});
+  const std::string backup = Snapshot();
+  Do(calls::Migrate("moved", "b"));
+  Wait(10);
+  hosts["d"].PowerOff();
+  RestoreBackup(backup);
+  Wait(10);
+  PowerOffAndFence("d");
+  Wait(10);
+  ExpectRunsOnlyOn("urgent", "a");
+  ExpectRunsOnlyOn("small", "b");
+}
+
 TEST_F(SmallClusterTest, StoppedVmDoesNotWaitForTheNextDrainOfItsRollout) {
   AddHostsWithTemplate("ab");
   AddStopped("old", {.vcpus = 4, .node = "a"});

@@ -14,6 +14,7 @@
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
 #include "scheduler/replicated/lifecycle/controllers/submission.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/search/memory_limit.h"
 
@@ -35,8 +36,8 @@ void WakeEverything(const LifecycleTable& table, ControllerState& controller_sta
   for (const uint64_t id : index.failed_vms)
     controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
   for (const auto& [id, node] : index.nodes_by_unknown_vm) {
-    if (table.vm(id).presumed_ended())
-      controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
+    if (table.Has(RecordKind::kVm, id))
+      controller_state.agenda.Wake({.tier = Tier::kFollow, .id = id});
   }
   for (const uint64_t id : index.booting_vms)
     controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
@@ -79,7 +80,8 @@ void Advance(Editor& editor, const Task& task) {
   if (task.tier == Tier::kFence)
     return AdvanceFence(editor, NodeId{static_cast<uint32_t>(task.id)});
   if (!editor.controller_state().Advances(task.operation)) return;
-  if (task.tier == Tier::kRestart) {
+  if (task.tier == Tier::kFollow && FindStrayCopy(editor.table(), task.id) == kNoNode) return;
+  if (task.tier == Tier::kFollow || task.tier == Tier::kRestart) {
     AwaitBoot(editor, task.id);
     CompareWithHosts(editor, task.id);
     return editor.table().vm(task.id).parked() ? ResumeParkedVm(editor, task.id)

@@ -29,6 +29,7 @@ namespace blixard::scheduler::lifecycle {
 // The one order in which work gets capacity, migration slots and the recovery rate limit.
 enum class Tier : uint8_t {
   kFence,            // marks the VMs of a fenced node as down
+  kFollow,           // one VM that another node runs, so that placements see the right bookings
   kOperation,        // advances migrations, and lists the VMs that must leave a node
   kRecovery,         // one VM of a failed node that should run
   kStoppedRecovery,  // one that should not

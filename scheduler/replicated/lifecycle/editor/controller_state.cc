@@ -147,8 +147,8 @@ void ControllerState::OnNodeRecordChange(NodeId node, const stored::NodeRecord& 
                                 !std::ranges::equal(before.unknown_vms(), after.unknown_vms());
   if (has_other_guests) agenda.Notify(kUnknownGuestTopic);
   for (const uint64_t vm : after.unknown_vms()) {
-    if (has_other_guests && state_.lifecycle().vm(vm).presumed_ended())
-      agenda.Wake({.tier = Tier::kRestart, .id = vm});
+    if (has_other_guests && state_.lifecycle().Has(RecordKind::kVm, vm))
+      agenda.Wake({.tier = Tier::kFollow, .id = vm});
   }
   if (before.silent() != after.silent()) OutdateHeldRoom(HeldRoom::Validity::kVoid);
   if (!has_other_guests && AvailabilityOf(before) == AvailabilityOf(after)) return;
@@ -160,9 +160,10 @@ void ControllerState::OnNodeRecordChange(NodeId node, const stored::NodeRecord& 
 void ControllerState::OnVmRecordChange(uint64_t id, const stored::VmRecord& before,
                                        const stored::VmRecord& after) {
   if (before.node() == after.node() && !after.has_migration()) OnSourceChange(NodeId{after.node()});
-  if (after.presumed_ended() || IsUnconfirmed(after))
-    agenda.Wake({.tier = Tier::kRestart, .id = id});
-  if (after.observed() == stored::VM_FAILED || after.parked() || after.booting())
+  if (FindStrayCopy(state_.lifecycle(), id) != kNoNode)
+    agenda.Wake({.tier = Tier::kFollow, .id = id});
+  if (after.observed() == stored::VM_FAILED || after.parked() || after.booting() ||
+      IsUnconfirmed(after))
     agenda.Wake({.tier = Tier::kRestart, .id = id});
   for (const stored::VmRecord* vm : {&before, &after}) {
     if (!vm->has_migration()) continue;

@@ -227,7 +227,8 @@ void EventRecorder::OnMaintenancePause(uint64_t id, const stored::Maintenance& a
 EventRecorder::Origin EventRecorder::CurrentOrigin() const {
   if (task_ != nullptr) {
     if (task_->tier == Tier::kFence) return {Event::FENCE};
-    if (task_->tier != Tier::kRestart) return OriginOf(task_->operation);
+    if (task_->tier != Tier::kRestart && task_->tier != Tier::kFollow)
+      return OriginOf(task_->operation);
     const stored::VmRecord& vm = table().vm(task_->id);
     return vm.parked() ? OriginOfUncordon(vm.node()) : Origin{Event::RESTART_POLICY};
   }
