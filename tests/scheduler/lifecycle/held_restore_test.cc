@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "scheduler/replicated/format/vm_batch.h"
 #include "tests/scheduler/lifecycle/disks_fixture.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 
@@ -84,6 +85,7 @@ TEST_F(HeldRestoreTest, GuestThatWasStoppedSinceStaysDownUntilAnOperatorDecides)
     Perform(calls::Stop("db"));
     Hold(backup);
     ExpectListed("recorded as running on a, found stopped; run blixardctl vm stop db");
+    ExpectListed("cluster start-restored");
     ExpectDown();
     Perform(start);
     ExpectRunsOnlyOn("db", "a");
@@ -240,6 +242,21 @@ TEST_F(HeldDisksTest, DeletingAHeldPreemptedVmKeepsItsDisks) {
   DoAndWait(calls::Delete("db"));
   EXPECT_THAT(hosts.releases("db"), testing::IsEmpty());
   EXPECT_EQ(table().disks(id).state(), stored::Disks::KEPT);
+}
+
+TEST_F(HeldDisksTest, AdoptedGuestJoinsTheDefaultPool) {
+  const std::string backup = Snapshot();
+  const uint64_t id = BootWith(3);
+  RestoreAndHold(backup);
+  Wait(kLease);
+  DoAndWait(calls::Lifecycle("db", [&](calls::Body& body) {
+    VmBatchWriter(1, 1, *body.mutable_adopt_guest()->mutable_batch())
+        .Add({.name = "db", .resources = {1000, 1024, 3}, .node = "a", .runs = true});
+    body.mutable_adopt_guest()->set_vm(id);
+    body.mutable_adopt_guest()->mutable_options()->set_template_name("t");
+  }));
+  ExpectRunsOnlyOn("db", "a");
+  ExpectBooked(3, 3);
 }
 
 TEST_F(HeldDisksTest, VmThatMovedWithinItsPoolStartsOnItsRecordedNode) {

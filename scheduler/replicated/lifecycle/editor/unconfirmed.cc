@@ -65,7 +65,8 @@ std::string AdviseOnFinding(const LifecycleTable& table, uint64_t id, const Find
                         " to keep it running, or vm stop");
   }
   const bool is_blocked = IsBlocked(vm) && !IsFirstRunInDoubt(vm);
-  const std::string start = is_blocked ? "; it cannot start: " + ExplainBlock(vm) : ", or vm start";
+  std::string start = is_blocked ? "; it cannot start: " + ExplainBlock(vm) : ", or vm start";
+  if (!IsBlocked(vm) && !vm.stopped()) start += "; cluster start-restored starts all such VMs";
   if (found.kind != Finding::kMissing)
     return absl::StrCat("run blixardctl vm stop ", name, " to keep it stopped", start);
   return absl::StrCat("run blixardctl vm delete ", name,

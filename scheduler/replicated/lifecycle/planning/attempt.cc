@@ -240,6 +240,8 @@ Attempt TryPlace(Editor& editor, const stored::Submission& request, Turn turn,
     return {.result = std::move(quota), .wake_on = WakeOn::kAnyChange, .is_specific = true};
   for (size_t i = 0; i < nodes.size(); ++i) vms[i].node = nodes[i];
   PlacementPurpose purpose = PurposeOf(request);
+  // An adopted guest has an ID too, but its disk may still have to join a pool.
+  if (vms[0].runs && !editor.table().Has(RecordKind::kDisks, request.vm())) purpose = {};
   if (turn == Turn::kNew) purpose.yields_at_priority = request.options().priority();
   purpose.is_promised = !nodes.empty();  // its victims have been evicted already
   purpose.ignores_held_room = purpose.is_promised;
