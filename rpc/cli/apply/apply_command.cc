@@ -210,7 +210,7 @@ void AddManifestFlags(CLI::App& command, ApplyFlags& flags) {
                   "Allow only this tenant's VMs and groups. Default: the context's tenant")
       ->check(CheckName);
   command.add_flag("--prune", flags.options.prune,
-                   "Also delete the nodes and VMs that this manifest owns and no longer lists");
+                   "Also delete the nodes and VMs of this manifest that it no longer lists");
   command.add_flag("--take-over", flags.options.take_over,
                    "Own all listed nodes and VMs, even those without a manifest or of another "
                    "tenant's manifest");

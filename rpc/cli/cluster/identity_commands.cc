@@ -102,9 +102,9 @@ void AddClusterOwner(CLI::App& cluster, CommandContext& context) {
   flags->confirmation.AddTo(command);
   flags->run.AddDryRun(command);
   command.footer(
-      "A backup of 0.3.0 has no owner ID, so the restored cluster gets a new one. Inherit the ID "
-      "of the cluster that it replaces, which the messages of its VMs name. That cluster must "
-      "never run again.\n\nExamples:\n"
+      "A backup below feature level 6 has no owner ID, so the restored cluster gets a new one. "
+      "Inherit the ID of the cluster that it replaces, which the messages of its VMs name. That "
+      "cluster must never run again.\n\nExamples:\n"
       "  blixardctl cluster owner\n"
       "  blixardctl cluster owner --inherit 5f0c2a9be1d47386");
   RunStep(command, flags, context, ShowOrInheritOwner);

@@ -1,5 +1,5 @@
 // Limits on inventory files. They bound the time and memory that a damaged or hostile file can
-// take, and are listed in docs/importing.md.
+// take, and are listed in rpc/inventory/README.md.
 #ifndef BLIXARD_RPC_INVENTORY_READERS_LIMITS_H_
 #define BLIXARD_RPC_INVENTORY_READERS_LIMITS_H_
 
