@@ -127,7 +127,7 @@ class Scheduler {
   Scheduler(const Scheduler& other);
   Scheduler& operator=(const Scheduler& other);
 
-  // As Fleet's.
+  // As Fleet's. An update replaces the whole spec, so it lifts a cordon unless `cordoned` is set.
   absl::StatusOr<NodeId> AddNode(const NodeSpec& node) { return ledger_.AddNode(node); }
   absl::Status UpdateNode(const NodeSpec& node) { return ledger_.UpdateNode(node); }
   absl::Status ReconfigureNode(const NodeSpec& node) { return ledger_.ReconfigureNode(node); }
