@@ -35,6 +35,17 @@ class SmallClusterTest : public LifecycleTest {
     for (const char* vm : {"x", "y", "z"}) Add(vm, {.vcpus = 2, .node = "a", .group = "g"});
     AddStopped("old", {.node = "a", .priority = 9});
   }
+  // "x" has 4 vCPUs, and is leaving the cordoned node "b". Nodes "a" and "d" have a stopped VM.
+  void MigrateToA(uint32_t free_vcpus_on_c) {
+    AddHostsWithTemplate("abcd");
+    Do(calls::AddGroup("g", {.kind = GroupRuleKind::kApart, .required = false}));
+    Add("other", {.vcpus = 8 - free_vcpus_on_c, .node = "c"});
+    Add("x", {.vcpus = 4, .node = "b", .group = "g"});
+    for (const std::string node : {"a", "d"}) AddStopped("old-" + node, {.node = node});
+    Do(calls::SetCordoned("b", true));
+    Do(calls::Migrate("x", "a"));
+    while (Status("x").observed != stored::VM_MIGRATING) Wait(1);
+  }
   void ExpectRunningVmsMoved(uint64_t drain) {
     Wait(60);
     for (const char* vm : {"x", "y", "z"}) ExpectRunsOnlyOn(vm, "b");
@@ -138,18 +149,44 @@ TEST_F(SmallClusterTest, BlockedDrainHoldsRoomOnlyAgainstStoppedVms) {
   ExpectRunningVmsMoved(Do(calls::Drain("a", stored::EVICTION_STOP)));
 }
 
-TEST_F(SmallClusterTest, StoppedVmLeavesTheRoomOfAnArrivingOne) {
-  AddHostsWithTemplate("abc");
-  Add("other", {.vcpus = 4, .node = "c"});
-  Add("x", {.vcpus = 4, .node = "b"});
-  AddStopped("old", {.node = "a"});
-  Do(calls::SetCordoned("b", true));
-  Do(calls::Migrate("x", "a"));
-  while (Status("x").observed != stored::VM_MIGRATING) Wait(1);
+TEST_F(SmallClusterTest, StoppedVmsLeaveTheRoomOfAnArrivingOne) {
+  MigrateToA(4);
+  Do(calls::SetCordoned("d", true));
   const uint64_t id = Do(calls::Drain("a", stored::EVICTION_STOP));
+  Do(calls::Drain("d", stored::EVICTION_STOP));
   Wait(60);
   ExpectRunsOnlyOn("x", "c");
   EXPECT_EQ(Op(id).state(), stored::Operation::SUCCEEDED) << Op(id).reason();
+}
+
+TEST_F(SmallClusterTest, ArrivedVmKeepsItsRoomWhileItWaitsForABudget) {
+  MigrateToA(4);
+  Do(calls::SetBudget("g", 0));
+  Do(calls::Drain("a", stored::EVICTION_STOP));
+  Do(calls::SetCordoned("d", true));
+  Wait(30);
+  Do(calls::SetBudget("g", 1));
+  Wait(30);
+  ExpectRunsOnlyOn("x", "c");
+}
+
+TEST_F(SmallClusterTest, StoppedVmMovesAtOnceIfThereIsRoomForAnArrivingOneToo) {
+  MigrateToA(5);
+  Do(calls::SetCordoned("d", true));
+  Do(calls::Drain("a"));
+  EXPECT_EQ(NodeOf("old-a"), "c");
+}
+
+TEST_F(SmallClusterTest, AbortedArrivalHoldsNoRoom) {
+  MigrateToA(4);
+  Do(calls::SetCordoned("d", true));
+  Do(calls::Drain("a"));
+  ASSERT_EQ(NodeOf("old-a"), "a");
+  hosts["b"].stalls_transfers = true;
+  Do(calls::Abort("x"));
+  Wait(10);
+  ExpectRunsOnlyOn("x", "b");
+  EXPECT_EQ(NodeOf("old-a"), "c");
 }
 
 TEST_F(SmallClusterTest, RestoreFollowsMovedGuestsBeforeItRecoversLostOnes) {

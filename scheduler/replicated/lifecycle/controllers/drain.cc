@@ -69,24 +69,12 @@ MoveGroup PlanIntoHeldRoom(const Editor& editor, const MoveRules& rules,
   return PlanMove(editor, rules, guest, kNoNode);
 }
 
-// No room is held for a guest until it has arrived, so a stopped VM could take what it will need.
-std::optional<Blocker> AwaitArrivals(const Editor& editor, const PlacedVmRecord& guest) {
-  if (ShouldRun(guest.record)) return std::nullopt;
-  for (const uint64_t vm : IdsOf(editor.index().transfers_by_node, guest.vm.node)) {
-    if (NodeId{editor.table().vm(vm).node()} == guest.vm.node) continue;
-    editor.agenda().WaitFor(VmTopic(vm));
-    return WaitingFor(guest.record, "the migrations to its node to end");
-  }
-  return std::nullopt;
-}
-
 // `cause` is set for a fallback, and says why the VM cannot leave by its own strategy.
 Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest, const MoveRules& rules,
                   const std::optional<Blocker>& cause = std::nullopt) {
   const stored::VmRecord& record = guest.record;
   if (std::optional<Blocker> blocker = FindMoveBlocker(editor.state(), guest.ref(), rules))
     return Immovable(std::move(blocker));
-  if (std::optional<Blocker> blocker = AwaitArrivals(editor, guest)) return {blocker};
   const bool has_failed = record.failed_operation() == id;
   const bool keeps_failing = has_failed && record.failed_migrations() >= kFailuresUntilBlocked;
   const bool has_fallback = editor.table().operation(id).fallback() != stored::EVICTION_MIGRATE;

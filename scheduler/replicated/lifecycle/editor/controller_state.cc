@@ -173,6 +173,7 @@ void ControllerState::OnVmRecordChange(uint64_t id, const stored::VmRecord& befo
   if (!IsMigrating(before) || before.migration().phase() == after.migration().phase()) return;
   agenda.Offer(kClusterSlotTopic);
   if (IsMigrating(after)) return;
+  OnSourceChange(NodeId{before.migration().target()});
   agenda.Offer(SlotTopic(NodeId{before.node()}));
   agenda.Offer(SlotTopic(NodeId{before.migration().target()}));
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <deque>
 #include <functional>
+#include <iterator>
+#include <map>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -166,9 +168,17 @@ class Forecaster {
       if (IsRunning(id, stored::Operation::DRAIN) &&
           table_.operation(id).blocked() == (scope == Scope::kBlockedDrains) &&
           IsHealthy(table_.node(node)))
-        List(node, PlacementReason::kDrain, vms);
+        List(node, PlacementReason::kDrain, vms, ListArrivals(node));
     }
     return vms;
+  }
+
+  std::vector<PlacedVmRecord> ListArrivals(NodeId node) const {
+    std::vector<PlacedVmRecord> arrivals;
+    for (const uint64_t vm : IdsOf(editor_.index().transfers_by_node, node)) {
+      if (NodeId{table_.vm(vm).node()} != node) arrivals.push_back(editor_.VmWithRecord(vm));
+    }
+    return arrivals;
   }
 
   // No work spares both their room and that of the next drain, so the two may overlap.
@@ -196,7 +206,8 @@ class Forecaster {
       SetCordoned(node, false);
       if (away.phase() > stored::Maintenance::Node::EMPTY) trial_.SetUnavailable(node, false);
       for (const PlacedVmRecord& guest : editor_.VmsOn(node)) {
-        if (guest.record.has_migration() && !HasLostTarget(guest.record))
+        if (guest.record.has_migration() && !HasLostTarget(guest.record) &&
+            !arrivals_.contains(guest.id()))
           trial_.Release(Resolve(guest), guest.vm.holding());
       }
     }
@@ -215,13 +226,18 @@ class Forecaster {
     return operation.kind() == kind && operation.state() == stored::Operation::RUNNING;
   }
 
-  // Adds the node's VMs that should run, can leave and have no room booked yet.
-  void List(NodeId node, PlacementReason reason, std::vector<ResidentVm>& vms) {
+  // Adds the node's VMs that should run, can leave and have no room booked yet. `guests` are
+  // still migrating to the node. They count as its own, but release their source's capacity.
+  void List(NodeId node, PlacementReason reason, std::vector<ResidentVm>& vms,
+            std::vector<PlacedVmRecord> guests = {}) {
     if (guests_.size() >= kMaxForecastVms || !forecast_.sources.insert(node).second) return;
     const bool is_recovery = reason == PlacementReason::kRecovery;
     ++effort_;
-    for (PlacedVmRecord& each : editor_.VmsOn(node)) {
+    std::ranges::move(editor_.VmsOn(node), std::back_inserter(guests));
+    for (PlacedVmRecord& each : guests) {
       ++effort_;
+      const Holding holding = each.vm.holding();
+      if (std::exchange(each.vm.node, node) != node) each.record.clear_migration();
       const stored::VmRecord& record = each.record;
       const bool will_run =
           is_recovery ? RunsAfterFence(record)
@@ -231,10 +247,11 @@ class Forecaster {
       if (!will_run || FindMoveBlocker(editor_.state(), each.ref(), rules)) continue;
       if (nominated_.contains(each.id()) || FindStrayCopy(table_, each.id()) != kNoNode) continue;
       const PlacedVmRecord& guest = guests_.emplace_back(std::move(each));
+      if (holding.node != node) arrivals_[guest.id()] = node;
       RequestBuilder& requests = is_recovery ? recoveries_ : drains_;
       vms.push_back({.id = guest.id(),
                      .claim = requests.Build(trial_.arena(), Resolve(guest), guest),
-                     .holding = guest.vm.holding(),
+                     .holding = holding,
                      .priority = guest.record.options().priority()});
     }
   }
@@ -281,7 +298,7 @@ class Forecaster {
     for (size_t i = 0; i < unit.size(); ++i) {
       forecast_.vms.push_back(
           {.id = unit[i].id,
-           .source = unit[i].holding.node,
+           .source = arrivals_.contains(unit[i].id) ? arrivals_[unit[i].id] : unit[i].holding.node,
            .rank = RankOf(tier, unit[i].priority),
            .demand = unit[i].claim.demand,
            .groups = FindBindingGroups(engine_.ledger.groups(), unit[i].claim),
@@ -359,6 +376,7 @@ class Forecaster {
   std::deque<DecodedVm> specs_;
   Transaction trial_{engine_.journal};
   std::set<uint64_t> nominated_;
+  std::map<uint64_t, NodeId> arrivals_;  // the drained nodes to which listed VMs are migrating
   size_t effort_ = 0;
   Forecast forecast_;
   std::optional<PlacedVmRecord> stranded_;
