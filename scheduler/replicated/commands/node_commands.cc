@@ -96,7 +96,12 @@ Result UpdateNode(Editor& editor) {
       !owned.ok())
     return Refuse(OutcomeCode::kBadArgument, owned.message());
   node.cordoned = update->cordoned.value_or(node.cordoned);
-  return ResultOfUpdate(StoreNode(editor, id, node));
+  const absl::Status stored = StoreNode(editor, id, node);
+  // The operator takes over a cordon that an earlier rolling maintenance has left.
+  if (stored.ok() && update->cordoned.value_or(false) &&
+      editor.table().node(id).cordoned_by() != editor.table().FindMaintenance())
+    lifecycle::KeepCordoned(editor, id);
+  return ResultOfUpdate(stored);
 }
 
 Result PatchNode(Editor& editor) {

@@ -404,6 +404,16 @@ TEST_F(RolloutSafetyTest, RestoredMaintenanceExemptsNoHost) {
   EXPECT_EQ(FindFenced(), "a");
 }
 
+TEST_F(RolloutSafetyTest, OperatorTakesOverTheCordonThatARestoreHasLeft) {
+  Do(calls::Maintain());
+  AwaitHandOver("a");
+  RestoreBackup(Snapshot());
+  Wait(60);
+  Do(calls::SetCordoned("a", true));
+  AwaitSuccess(Do(calls::Maintain()));
+  EXPECT_TRUE(IsCordoned("a"));
+}
+
 TEST_F(RolloutSafetyTest, VmThatDiesBeforeItsStopAwaitsRecovery) {
   for (const std::string node : {"a", "b", "c", "d"}) Add("on-" + node, {.vcpus = 8, .node = node});
   hosts["d"].PowerOff();
