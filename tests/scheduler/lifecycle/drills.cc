@@ -33,6 +33,11 @@ std::pair<int, int64_t> RankOf(const VmStatus& vm, bool is_drained) {
   return {tier, -int64_t{vm.options.priority()}};
 }
 
+// Offered nodes have no agent to receive a live migration.
+bool NeedsAgentOnTarget(const VmStatus& vm) {
+  return vm.observed == stored::VM_RUNNING && !vm.options.template_name().empty();
+}
+
 }  // namespace
 
 void ExpectHostsMatch(const ClusterState& state, SimulatedHosts& hosts) {
@@ -280,15 +285,19 @@ void Drill::OfferNode(const std::string& node, const std::string& drained) {
     const bool waits = (vm.node.empty() || vm.node == drained || RecordOf(vm.node).fenced()) &&
                        vm.status.target.empty() && !nominated.contains(vm.id);
     if (!waits || !vm.is_plain || !ranks.contains(vm.name)) continue;
-    // The new node has no agent to receive a live migration.
-    if (vm.node == drained && vm.status.observed == stored::VM_RUNNING &&
-        !vm.status.options.template_name().empty())
-      continue;
+    if (vm.node == drained && NeedsAgentOnTarget(vm.status)) continue;
     uint32_t available = FreeVcpus(node);
     for (const Vm& other : vms) {
       if ((other.node == node || other.status.target == node) && !other.has_group &&
           ranks.contains(other.name) && ranks[other.name] > ranks[vm.name])
         available += other.vcpus;
+    }
+    // The running VMs of a blocked drain hold room against its stopped ones, but not the queue.
+    for (const Vm& other : vms) {
+      if (vm.node == drained && vm.status.desired != stored::VM_RUNNING && other.node == drained &&
+          other.status.desired == stored::VM_RUNNING && other.status.target.empty() &&
+          !NeedsAgentOnTarget(other.status) && other.vcpus <= available)
+        available -= other.vcpus;
     }
     EXPECT_LT(available, vm.vcpus) << vm.name << " was passed over for " << node;
   }
