@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <tuple>
 #include <utility>
@@ -22,7 +23,7 @@ constexpr size_t kMaxSearchSteps = 2048;
 
 using NodesByVm = std::map<uint64_t, NodeId>;
 
-// Looks for nodes for all running VMs that fit alone, at their full memory. Empty if it fails.
+// Looks for nodes for all VMs that fit alone, at their full memory. Empty if it fails.
 NodesByVm SearchPacking(Engine& engine, absl::Span<const ResidentVm> vms, size_t& effort) {
   Transaction search(engine.journal);
   for (const ResidentVm& vm : vms) search.Release(vm.claim, vm.holding);
@@ -33,7 +34,7 @@ NodesByVm SearchPacking(Engine& engine, absl::Span<const ResidentVm> vms, size_t
     member.claim.load[1] = 0;
     if (AwaitsMemorySamples(engine)) member.claim.needs_samples = false;
     Transaction alone(engine.journal);
-    if (vm.is_stopped || !PlanPlacement(engine, alone, member).is_placed()) continue;
+    if (!PlanPlacement(engine, alone, member).is_placed()) continue;
     ids.push_back(vm.id);
     gang.push_back(member);
   }
@@ -96,7 +97,18 @@ std::vector<ResidentVm> PackLostVms(Engine& engine, std::vector<ResidentVm> vms,
       return left_over;
     }
   }
-  return PackInOrder(engine, vms, SearchPacking(engine, vms, *search_effort), place);
+  // Room is short, so stopped members leave their groups until all running VMs have had their turn.
+  const auto first_stopped = std::ranges::find(vms, true, &ResidentVm::is_stopped);
+  const auto running = absl::MakeSpan(vms).first(static_cast<size_t>(first_stopped - vms.begin()));
+  const auto stopped = absl::MakeSpan(vms).subspan(running.size());
+  Transaction searched(engine.journal);
+  for (const ResidentVm& vm : stopped) searched.Release(vm.claim, vm.holding);
+  std::vector<ResidentVm> left_over =
+      PackInOrder(engine, running, SearchPacking(engine, running, *search_effort), place);
+  for (const ResidentVm& vm : stopped) searched.Allocate(vm.claim, vm.holding);
+  std::ranges::move(PackInOrder(engine, stopped, {}, place), std::back_inserter(left_over));
+  searched.Commit();
+  return left_over;
 }
 
 std::vector<Decision> PlacePreferring(Engine& engine, std::vector<VmToPlace> gang) {

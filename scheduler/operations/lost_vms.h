@@ -23,7 +23,8 @@ using PlaceUnit =
 // Nodes of last resort count only for a VM that comes from one.
 //
 // With `search_effort`, a packing that leaves out a running VM is rolled back and repeated after a
-// bounded search for an arrangement of them all. The placements that this costs are added to it.
+// bounded search for an arrangement of them all, and then no stopped VM goes with its group. The
+// placements that the search costs are added to it.
 std::vector<ResidentVm> PackLostVms(Engine& engine, std::vector<ResidentVm> vms, PlaceUnit place,
                                     size_t* search_effort = nullptr);
 

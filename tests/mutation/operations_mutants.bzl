@@ -637,8 +637,9 @@ OPERATIONS_MUTANTS = [
         "kH4HoldsForStoppedVms",
         "room is held for VMs that should not run",
         "lifecycle/planning:forecast.cc",
-        "if (!will_run ||",
-        "if ((!BUG && !will_run) ||",
+        "if (!will_run &&",
+        "if (!BUG && !will_run &&",
+        also = [("lifecycle/planning:forecast.cc", ".is_stopped = !will_run", ".is_stopped = !BUG && !will_run")],
         test = "HeldRoomTest.NothingIsHeldForVmsThatWillNotCome",
     ),
     _mutant(
@@ -653,8 +654,8 @@ OPERATIONS_MUTANTS = [
         "kH6HoldIgnoresPriority",
         "a recovery takes the room of a higher priority",
         "lifecycle/planning:forecast.cc",
-        "RankOf(tier, unit[i].priority)",
-        "RankOf(tier, BUG ? 0 : unit[i].priority)",
+        ": tier, unit[i].priority)",
+        ": tier, BUG ? 0 : unit[i].priority)",
         test = "HeldRoomTest.RecoveryWaitsOnlyForAHigherPriority",
     ),
     _mutant(

@@ -180,6 +180,59 @@ TEST_F(HeldRoomTest, NewLeaderFindsATightPackingOfTheLostVms) {
   for (const char* vm : {"urgent", "one", "two"}) EXPECT_NE(NodeOf(vm), "a") << vm;
 }
 
+TEST_F(HeldRoomTest, RoomIsHeldForAStoppedVmWhileARunningOneIsTiedToIt) {
+  AddHosts("ab");
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
+  Boot("running", {.vcpus = 3, .node = "a", .group = "g"});
+  Boot("stopped", {.vcpus = 2, .node = "a", .group = "g"});
+  Do(calls::Stop("stopped"));
+  Wait(2);
+  Silence("a");
+  EXPECT_EQ(CountFitting(1), 3U);
+  Do(calls::Stop("running"));
+  EXPECT_EQ(CountFitting(1), 8U);
+}
+
+TEST_F(HeldRoomTest, TightPackingIncludesAVmThatIsTiedToAStoppedOne) {
+  AddHosts("a", 12);
+  AddHosts("b", 7);
+  AddHosts("c", 5);
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
+  Boot("urgent", {.vcpus = 2, .node = "a", .priority = 1});
+  Boot("large", {.vcpus = 5, .node = "a"});
+  Boot("running", {.vcpus = 4, .node = "a", .group = "g"});
+  Boot("stopped", {.node = "a", .group = "g"});
+  Do(calls::Stop("stopped"));
+  Wait(2);
+  PowerOffAndFence("a");
+  for (const char* vm : {"urgent", "large", "running", "stopped"}) EXPECT_NE(NodeOf(vm), "a") << vm;
+}
+
+TEST_F(HeldRoomTest, StoppedMemberYieldsToRunningVmsButNotToStoppedOnes) {
+  AddHosts("a");
+  AddHosts("b", 4);
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
+  Boot("running", {.vcpus = 2, .node = "a", .group = "g", .priority = 1});
+  Boot("stopped", {.vcpus = 2, .node = "a", .group = "g"});
+  Boot("other", {.vcpus = 2, .node = "a", .priority = 1});
+  Do(calls::Stop("stopped"));
+  Wait(2);
+  const auto recover_copy = [&] {
+    SimulatedHosts copy = hosts;
+    TestCluster trial(copy, Snapshot());
+    copy["a"].PowerOff();
+    trial.Do(calls::Fence("a", Node("a").incarnation()));
+    std::string nodes;
+    for (const char* vm : {"running", "stopped", "other"})
+      nodes += std::string(DescribeVm(trial.state(), vm).value().node_name.view());
+    return nodes;
+  };
+  EXPECT_EQ(recover_copy(), "bab");
+  Do(calls::Stop("other"));
+  Wait(2);
+  EXPECT_EQ(recover_copy(), "bba");
+}
+
 // Otherwise each fence and each deletion would place all the blocked VMs again.
 TEST_F(HeldRoomTest, RecoveryThatIsTooLargeToSearchNeedsNoForecast) {
   for (const auto& [node, vms] : {std::pair{"a", 8U}, {"b", 600U}}) {

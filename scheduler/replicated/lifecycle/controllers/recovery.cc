@@ -111,6 +111,20 @@ void AvoidLastResort(Engine& engine, RequestBuilder& requests, Claim& claim) {
     claim.excluded_rows = claim.last_resort_rows;
 }
 
+// As PlacePreferring. A gang whose members all have a hold is first tried there without sparing
+// held room, or one member would have to leave free what another of a higher rank has just taken.
+std::vector<Decision> PlaceOnHeldRoom(Engine& engine, RequestBuilder& requests,
+                                      const std::vector<VmToPlace>& gang) {
+  if (gang.size() > 1 && std::ranges::count(gang, kNoNode, &VmToPlace::node) == 0) {
+    std::vector<VmToPlace> held = gang;
+    for (VmToPlace& vm : held)
+      vm.claim = requests.Without(kHeldRoomRule, vm.claim).value_or(vm.claim);
+    std::vector<Decision> decisions = PlaceAll(engine, held);
+    if (decisions.back().is_placed()) return decisions;
+  }
+  return PlacePreferring(engine, gang);
+}
+
 // By the rules of PackLostVms: the lost VMs that affinity ties together leave their groups, and
 // get nodes as a gang or else one by one. They are down, so they need not move in one step.
 MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
@@ -130,7 +144,7 @@ MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
          .node = editor.controller_state().held_room.FindTarget(editor.fleet(), guest.id())});
   }
   if (gang.size() == 1) AvoidLastResort(engine, requests, gang[0].claim);
-  std::vector<Decision> decisions = PlacePreferring(engine, gang);
+  std::vector<Decision> decisions = PlaceOnHeldRoom(engine, requests, gang);
   if (!decisions.back().is_placed() && gang.size() > 1)
     decisions = PlacePreferring(engine, {gang[0]});
   if (!decisions[0].is_placed()) {

@@ -16,6 +16,7 @@
 #include "scheduler/planners/place.h"
 #include "scheduler/replicated/lifecycle/editor/move_blocker.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/request_builder.h"
 #include "scheduler/replicated/store/node_failures.h"
 #include "scheduler/search/memory_limit.h"
@@ -158,7 +159,19 @@ class Forecaster {
     std::ranges::sort(nodes);
     std::vector<ResidentVm> vms;
     for (const auto& [lapse, node] : nodes) List(node, PlacementReason::kRecovery, vms);
-    return vms;
+    return DropStoppedGroups(std::move(vms));
+  }
+
+  // A stopped VM counts only if a running one is tied to it, which cannot leave without it.
+  std::vector<ResidentVm> DropStoppedGroups(std::vector<ResidentVm> vms) const {
+    if (std::ranges::stable_partition(vms, std::logical_not(), &ResidentVm::is_stopped).empty())
+      return vms;
+    const Ties ties(engine_.ledger.groups(), vms);
+    std::vector<ResidentVm> kept;
+    for (size_t i = 0; i < vms.size(); ++i) {
+      if (!vms[ties.closure(i).front()].is_stopped) kept.push_back(vms[i]);
+    }
+    return kept;
   }
 
   // Of the drains that this scope adds.
@@ -226,8 +239,9 @@ class Forecaster {
     return operation.kind() == kind && operation.state() == stored::Operation::RUNNING;
   }
 
-  // Adds the node's VMs that should run, can leave and have no room booked yet. `guests` are
-  // still migrating to the node. They count as its own, but release their source's capacity.
+  // Adds the node's VMs that should run or are lost and tied, can leave and have no room booked
+  // yet. `guests` are still migrating to the node. They count as its own, but release their
+  // source's capacity.
   void List(NodeId node, PlacementReason reason, std::vector<ResidentVm>& vms,
             std::vector<PlacedVmRecord> guests = {}) {
     if (guests_.size() >= kMaxForecastVms || !forecast_.sources.insert(node).second) return;
@@ -244,7 +258,8 @@ class Forecaster {
                       : ShouldRun(record) && record.options().eviction() != stored::EVICTION_STOP;
       MoveRules rules = {reason};
       if (is_recovery && HasLostTarget(record)) rules.stage = MoveRules::Stage::kForecast;
-      if (!will_run || FindMoveBlocker(editor_.state(), each.ref(), rules)) continue;
+      if (!will_run && !(is_recovery && IsTied(each))) continue;
+      if (FindMoveBlocker(editor_.state(), each.ref(), rules)) continue;
       if (nominated_.contains(each.id()) || FindStrayCopy(table_, each.id()) != kNoNode) continue;
       const PlacedVmRecord& guest = guests_.emplace_back(std::move(each));
       if (holding.node != node) arrivals_[guest.id()] = node;
@@ -252,8 +267,13 @@ class Forecaster {
       vms.push_back({.id = guest.id(),
                      .claim = requests.Build(trial_.arena(), Resolve(guest), guest),
                      .holding = holding,
-                     .priority = guest.record.options().priority()});
+                     .priority = guest.record.options().priority(),
+                     .is_stopped = !will_run});
     }
+  }
+
+  bool IsTied(const PlacedVmRecord& guest) const {
+    return !FindTyingGroups(engine_.ledger.groups(), ClaimOf(editor_, guest)).empty();
   }
 
   // Whether the room that its migration has booked is on a failed node.
@@ -270,7 +290,7 @@ class Forecaster {
     return trial_.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
   }
 
-  // Returns the VMs that fit nowhere.
+  // Returns the running VMs that fit nowhere.
   std::vector<ResidentVm> Move(const std::vector<ResidentVm>& vms, Tier tier) {
     const bool searches = packing_ == Packing::kSearched && tier == Tier::kRecovery;
     const auto earlier = std::ssize(forecast_.vms);
@@ -282,6 +302,7 @@ class Forecaster {
     // Only the last packing counts.
     forecast_.vms.erase(forecast_.vms.begin() + earlier,
                         forecast_.vms.end() - (std::ssize(vms) - std::ssize(left_over)));
+    std::erase_if(left_over, std::mem_fn(&ResidentVm::is_stopped));
     forecast_.is_short |= !left_over.empty();
     return left_over;
   }
@@ -299,7 +320,7 @@ class Forecaster {
       forecast_.vms.push_back(
           {.id = unit[i].id,
            .source = arrivals_.contains(unit[i].id) ? arrivals_[unit[i].id] : unit[i].holding.node,
-           .rank = RankOf(tier, unit[i].priority),
+           .rank = RankOf(unit[i].is_stopped ? Tier::kStoppedRecovery : tier, unit[i].priority),
            .demand = unit[i].claim.demand,
            .groups = FindBindingGroups(engine_.ledger.groups(), unit[i].claim),
            .target = decisions[i].holding,
@@ -382,13 +403,13 @@ class Forecaster {
   std::optional<PlacedVmRecord> stranded_;
 };
 
-// The ranks of the lost VMs that get room, the highest first, then how well their memory fits, and
-// then the number of drained VMs that get room. The greater score is the better forecast.
+// The ranks of the running lost VMs that get room, the highest first, then how well their memory
+// fits, and then the number of drained VMs that get room. The greater score is the better forecast.
 std::tuple<std::vector<int64_t>, int64_t, size_t> ScoreForecast(const Forecast& forecast) {
   std::vector<int64_t> ranks;
   int64_t fit = 0;
   for (const Forecast::Vm& vm : forecast.vms) {
-    if (vm.is_standby) continue;
+    if (vm.is_standby || vm.rank == RankOf(Tier::kStoppedRecovery)) continue;
     ranks.push_back(vm.rank);
     fit -= static_cast<int64_t>(vm.memory_fit);
   }
