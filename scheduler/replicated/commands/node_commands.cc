@@ -41,8 +41,9 @@ uint16_t UsedDevices(const NodeUsage& usage) {
   return used;
 }
 
-// Uncordoning a node ends its drain and its maintenance.
-absl::Status StoreNode(Editor& editor, NodeId id, const NodeSpec& node) {
+// Uncordoning a node ends its drain and its maintenance. A request that `cordons` it takes over the
+// cordon that an earlier rolling maintenance has left.
+absl::Status StoreNode(Editor& editor, NodeId id, const NodeSpec& node, bool cordons) {
   if (absl::Status fits = CheckSpecSize("traits", TraitsOf(node).size()); !fits.ok()) return fits;
   if (absl::Status allowed =
           node.cordoned ? absl::OkStatus() : lifecycle::CheckNotMaintained(editor, id);
@@ -50,6 +51,8 @@ absl::Status StoreNode(Editor& editor, NodeId id, const NodeSpec& node) {
     return allowed;
   if (absl::Status stored = editor.UpdateNode(id, node); !stored.ok()) return stored;
   if (!node.cordoned) lifecycle::ClearMaintenanceMarks(editor, id);
+  if (cordons && editor.table().node(id).cordoned_by() != editor.table().FindMaintenance())
+    lifecycle::KeepCordoned(editor, id);
   const uint64_t drain = lifecycle::FindOperation(editor, stored::Operation::DRAIN, id);
   if (drain != 0 && !node.cordoned) lifecycle::CancelOperation(editor, drain);
   return absl::OkStatus();
@@ -96,12 +99,7 @@ Result UpdateNode(Editor& editor) {
       !owned.ok())
     return Refuse(OutcomeCode::kBadArgument, owned.message());
   node.cordoned = update->cordoned.value_or(node.cordoned);
-  const absl::Status stored = StoreNode(editor, id, node);
-  // The operator takes over a cordon that an earlier rolling maintenance has left.
-  if (stored.ok() && update->cordoned.value_or(false) &&
-      editor.table().node(id).cordoned_by() != editor.table().FindMaintenance())
-    lifecycle::KeepCordoned(editor, id);
-  return ResultOfUpdate(stored);
+  return ResultOfUpdate(StoreNode(editor, id, node, update->cordoned.value_or(false)));
 }
 
 Result PatchNode(Editor& editor) {
@@ -114,7 +112,7 @@ Result PatchNode(Editor& editor) {
                                    UsedDevices(editor.fleet().ComputeUsage(id)), node);
   status.Update(
       SettleOwner(editor, OwnerChangeOf(*patch), editor.fleet().spec(id).labels, node.labels));
-  if (status.ok()) status = StoreNode(editor, id, node);
+  if (status.ok()) status = StoreNode(editor, id, node, patch->cordoned.value_or(false));
   return absl::IsInvalidArgument(status) ? Refuse(OutcomeCode::kBadArgument, status.message())
                                          : ResultOfUpdate(status);
 }

@@ -414,6 +414,16 @@ TEST_F(RolloutSafetyTest, OperatorTakesOverTheCordonThatARestoreHasLeft) {
   EXPECT_TRUE(IsCordoned("a"));
 }
 
+TEST_F(RolloutSafetyTest, PatchTakesOverTheCordonThatARestoreHasLeft) {
+  Do(calls::Maintain());
+  AwaitHandOver("a");
+  RestoreBackup(Snapshot());
+  Wait(60);
+  Do(calls::ChangeNode("a", {.cordoned = true}));
+  AwaitSuccess(Do(calls::Maintain()));
+  EXPECT_TRUE(IsCordoned("a"));
+}
+
 TEST_F(RolloutSafetyTest, VmThatDiesBeforeItsStopAwaitsRecovery) {
   for (const std::string node : {"a", "b", "c", "d"}) Add("on-" + node, {.vcpus = 8, .node = node});
   hosts["d"].PowerOff();

@@ -36,7 +36,7 @@ void UpdateNodeRecord(Editor& editor, NodeId node,
 void SetOpenSeries(Editor& editor, uint64_t series);
 // For an uncordon.
 void ClearMaintenanceMarks(Editor& editor, NodeId node);
-// For an operator's drain: no rollout will uncordon the node.
+// For an operator's drain or cordon: no rollout will uncordon the node.
 void KeepCordoned(Editor& editor, NodeId node);
 
 // Says why the node must stay in service, or return to it, for the VMs of a failed one.
