@@ -38,7 +38,11 @@ class PredictionCheck final : public Check {
   void OnStop(const GuestOnHost& guest) override {
     if (!IsOpen()) return;
     const Promise& promise = open_->promise;
-    if (IsPreemptedByOtherRequest(guest.vm)) return;
+    if (IsPreemptedByOtherRequest(guest.vm)) {
+      if (promise.kind == Promise::Kind::kPlacement) return;
+      // The victim uses up its budget and changes the targets of a rollout's later drains.
+      if (promise.kind == Promise::Kind::kRollout) return open_.reset();
+    }
     const bool lists_stops =
         promise.kind == Promise::Kind::kDrain || promise.kind == Promise::Kind::kPlacement;
     if (lists_stops && promise.hosts.contains(guest.host) && !promise.stops.contains(guest.vm))
@@ -73,7 +77,6 @@ class PredictionCheck final : public Check {
 
   // Room that the predicted command frees can let a queued VM preempt.
   bool IsPreemptedByOtherRequest(const std::string& vm) const {
-    if (open_->promise.kind != Promise::Kind::kPlacement) return false;
     const uint64_t preemptor = view_.Status(vm).operation;
     return preemptor != 0 && std::ranges::any_of(open_->nodes, [&](const auto& other) {
              return other.first != open_->promise.vm && other.second.empty() &&
