@@ -662,8 +662,8 @@ OPERATIONS_MUTANTS = [
         "kH7RecoversHostByHost",
         "a recovery ignores how later ones will be packed",
         "lifecycle/controllers:recovery.cc",
-        ".node = editor.controller_state().held_room.FindTarget(",
-        ".node = BUG ? kNoNode : editor.controller_state().held_room.FindTarget(",
+        ".node = held.FindTarget(",
+        ".node = BUG ? kNoNode : held.FindTarget(",
         test = "HeldRoomTest.NodesThatAreFencedOneByOneArePackedTogether",
     ),
     _mutant(

@@ -23,6 +23,11 @@ class HeldRoomTest : public LifecycleTest {
     for (const char letter : letters) hosts[{letter}].PowerOff();
     Wait(kLease + 5);
   }
+  void AddStopped(const std::string& vm, const Wish& wish) {
+    Boot(vm, wish);
+    Do(calls::Stop(vm));
+    Wait(2);
+  }
   void ExpectWaitsFor(uint64_t id, const std::string& node) const {
     EXPECT_THAT(Op(id).reason(), testing::HasSubstr("held for the VMs of node \"" + node));
   }
@@ -184,9 +189,7 @@ TEST_F(HeldRoomTest, RoomIsHeldForAStoppedVmWhileARunningOneIsTiedToIt) {
   AddHosts("ab");
   Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
   Boot("running", {.vcpus = 3, .node = "a", .group = "g"});
-  Boot("stopped", {.vcpus = 2, .node = "a", .group = "g"});
-  Do(calls::Stop("stopped"));
-  Wait(2);
+  AddStopped("stopped", {.vcpus = 2, .node = "a", .group = "g"});
   Silence("a");
   EXPECT_EQ(CountFitting(1), 3U);
   Do(calls::Stop("running"));
@@ -201,9 +204,7 @@ TEST_F(HeldRoomTest, TightPackingIncludesAVmThatIsTiedToAStoppedOne) {
   Boot("urgent", {.vcpus = 2, .node = "a", .priority = 1});
   Boot("large", {.vcpus = 5, .node = "a"});
   Boot("running", {.vcpus = 4, .node = "a", .group = "g"});
-  Boot("stopped", {.node = "a", .group = "g"});
-  Do(calls::Stop("stopped"));
-  Wait(2);
+  AddStopped("stopped", {.node = "a", .group = "g"});
   PowerOffAndFence("a");
   for (const char* vm : {"urgent", "large", "running", "stopped"}) EXPECT_NE(NodeOf(vm), "a") << vm;
 }
@@ -213,10 +214,8 @@ TEST_F(HeldRoomTest, StoppedMemberYieldsToRunningVmsButNotToStoppedOnes) {
   AddHosts("b", 4);
   Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
   Boot("running", {.vcpus = 2, .node = "a", .group = "g", .priority = 1});
-  Boot("stopped", {.vcpus = 2, .node = "a", .group = "g"});
+  AddStopped("stopped", {.vcpus = 2, .node = "a", .group = "g"});
   Boot("other", {.vcpus = 2, .node = "a", .priority = 1});
-  Do(calls::Stop("stopped"));
-  Wait(2);
   const auto recover_copy = [&] {
     SimulatedHosts copy = hosts;
     TestCluster trial(copy, Snapshot());
@@ -231,6 +230,29 @@ TEST_F(HeldRoomTest, StoppedMemberYieldsToRunningVmsButNotToStoppedOnes) {
   Do(calls::Stop("other"));
   Wait(2);
   EXPECT_EQ(recover_copy(), "bba");
+}
+
+TEST_F(HeldRoomTest, NothingIsHeldForTheStoppedMemberOfAVmThatFitsNowhere) {
+  AddHosts("a", 16);
+  AddHosts("b", 4);
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
+  Boot("running", {.vcpus = 6, .node = "a", .group = "g"});
+  AddStopped("stopped", {.vcpus = 4, .node = "a", .group = "g"});
+  Silence("a");
+  EXPECT_EQ(CountFitting(1), 4U);
+}
+
+TEST_F(HeldRoomTest, StoppedMemberDoesNotPullItsGroupIntoTheRoomOfOthers) {
+  AddHosts("a", 12);
+  AddHosts("bc", 6);
+  AddHosts("d", 3);
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
+  Boot("running", {.vcpus = 3, .node = "a", .group = "g", .priority = 1});
+  AddStopped("stopped", {.node = "a", .group = "g"});
+  Boot("one", {.vcpus = 4, .node = "a", .priority = 1});
+  Boot("two", {.vcpus = 4, .node = "a"});
+  PowerOffAndFence("a");
+  for (const char* vm : {"running", "one", "two"}) EXPECT_NE(NodeOf(vm), "a") << vm;
 }
 
 // Otherwise each fence and each deletion would place all the blocked VMs again.

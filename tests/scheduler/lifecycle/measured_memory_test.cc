@@ -159,6 +159,25 @@ TEST_P(MeasuredMemoryTest, LaterWorkLeavesTheMemoryThatALostVmNeeds) {
   EXPECT_EQ(NodeOf("queued"), "");
 }
 
+TEST_P(MeasuredMemoryTest, RecoveredGroupLeavesTheMemoryOfAHigherPriority) {
+  ReplaceBase(5);
+  Do(calls::Configure([](stored::Settings& all) { all.set_mass_failure_percent(100); }));
+  AddHosts("c");
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
+  for (const char* vm : {"x", "y"}) {
+    Boot(vm, {.vcpus = 2, .node = "c", .group = "g"});
+    hosts.SetDemand(vm, 100, 64);
+  }
+  PlaceByLoad();
+  SilenceA();
+  PowerOffAndFence("c");
+  for (const char* vm : {"x", "y"}) UseGib(vm, 2);
+  WaitIntervals(6);
+  PowerOffAndFence("a");
+  WaitIntervals(6);
+  ExpectRunsOnlyOn("lost", "b");
+}
+
 TEST_P(MeasuredMemoryTest, PreemptorLeavesTheMemoryThatALostVmNeeds) {
   ReplaceBase(6);
   Boot("idle", {.vcpus = 10, .node = "b", .preemptible = true});

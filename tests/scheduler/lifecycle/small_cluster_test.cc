@@ -36,9 +36,10 @@ class SmallClusterTest : public LifecycleTest {
     AddStopped("old", {.node = "a", .priority = 9});
   }
   // "x" has 4 vCPUs, and is leaving the cordoned node "b". Nodes "a" and "d" have a stopped VM.
-  void MigrateToA(uint32_t free_vcpus_on_c) {
+  void MigrateToA(uint32_t free_vcpus_on_c,
+                  const GroupRule& rule = {.kind = GroupRuleKind::kApart, .required = false}) {
     AddHostsWithTemplate("abcd");
-    Do(calls::AddGroup("g", {.kind = GroupRuleKind::kApart, .required = false}));
+    Do(calls::AddGroup("g", rule));
     Add("other", {.vcpus = 8 - free_vcpus_on_c, .node = "c"});
     Add("x", {.vcpus = 4, .node = "b", .group = "g"});
     for (const std::string node : {"a", "d"}) AddStopped("old-" + node, {.node = node});
@@ -157,6 +158,14 @@ TEST_F(SmallClusterTest, StoppedVmsLeaveTheRoomOfAnArrivingOne) {
   Wait(60);
   ExpectRunsOnlyOn("x", "c");
   EXPECT_EQ(Op(id).state(), stored::Operation::SUCCEEDED) << Op(id).reason();
+}
+
+TEST_F(SmallClusterTest, RoomIsHeldForAnArrivingVmWithAffinity) {
+  MigrateToA(4, {.kind = GroupRuleKind::kTogether});
+  Do(calls::SetCordoned("d", true));
+  Do(calls::Drain("a", stored::EVICTION_STOP));
+  Wait(60);
+  ExpectRunsOnlyOn("x", "c");
 }
 
 TEST_F(SmallClusterTest, ArrivedVmKeepsItsRoomWhileItWaitsForABudget) {

@@ -111,26 +111,32 @@ void AvoidLastResort(Engine& engine, RequestBuilder& requests, Claim& claim) {
     claim.excluded_rows = claim.last_resort_rows;
 }
 
-// As PlacePreferring. A gang whose members all have a hold is first tried there without sparing
-// held room, or one member would have to leave free what another of a higher rank has just taken.
+// As PlacePreferring, for a gang that the forecast has placed in full. Its nodes are tried without
+// sparing held room, or a member would have to leave free what another one has just taken.
 std::vector<Decision> PlaceOnHeldRoom(Engine& engine, RequestBuilder& requests,
                                       const std::vector<VmToPlace>& gang) {
-  if (gang.size() > 1 && std::ranges::count(gang, kNoNode, &VmToPlace::node) == 0) {
-    std::vector<VmToPlace> held = gang;
-    for (VmToPlace& vm : held)
-      vm.claim = requests.Without(kHeldRoomRule, vm.claim).value_or(vm.claim);
-    std::vector<Decision> decisions = PlaceAll(engine, held);
-    if (decisions.back().is_placed()) return decisions;
-  }
-  return PlacePreferring(engine, gang);
+  std::vector<VmToPlace> held = gang;
+  for (VmToPlace& vm : held)
+    vm.claim = requests.Without(kHeldRoomRule, vm.claim).value_or(vm.claim);
+  std::vector<Decision> decisions = PlaceAll(engine, held);
+  return decisions.back().is_placed() ? decisions : PlacePreferring(engine, gang);
 }
 
 // By the rules of PackLostVms: the lost VMs that affinity ties together leave their groups, and
 // get nodes as a gang or else one by one. They are down, so they need not move in one step.
 MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
   Engine& engine = editor.state().engine();
+  const HeldRoom& held = editor.controller_state().held_room;
+  const uint64_t first = lost[0].guest.id();
+  // A stopped member that the forecast has left out would pull the gang away from its held room.
+  const auto comes_along = [&](const PlacedVmRecord& guest) {
+    return ShouldRun(guest.record) || held.Find(guest.id()) != nullptr ||
+           held.Find(first) == nullptr;
+  };
+  std::ranges::stable_partition(lost, comes_along, &Member::guest);
   Transaction transaction(engine.journal);
   std::vector<DecodedVm> specs;
+  bool is_held_in_full = true;
   std::vector<VmToPlace> gang;
   RequestBuilder requests(editor, {.move = kRecoveryRules});
   for (const auto& [guest, target] : lost) {
@@ -138,13 +144,17 @@ MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
     const Claim claim =
         transaction.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
     transaction.Release(claim, guest.vm.holding());
+    if (!comes_along(guest)) continue;
     // Other nodes than the held ones might leave less for the VMs of nodes that are fenced later.
-    gang.push_back(
-        {.claim = WithoutQuota(requests.Build(transaction.arena(), claim, guest)),
-         .node = editor.controller_state().held_room.FindTarget(editor.fleet(), guest.id())});
+    gang.push_back({.claim = WithoutQuota(requests.Build(transaction.arena(), claim, guest)),
+                    .node = held.FindTarget(editor.fleet(), guest.id())});
+    is_held_in_full = is_held_in_full && gang.back().node != kNoNode &&
+                      held.Find(guest.id())->memory_fit == Forecast::MemoryFit::kInFull;
   }
   if (gang.size() == 1) AvoidLastResort(engine, requests, gang[0].claim);
-  std::vector<Decision> decisions = PlaceOnHeldRoom(engine, requests, gang);
+  std::vector<Decision> decisions = is_held_in_full && gang.size() > 1
+                                        ? PlaceOnHeldRoom(engine, requests, gang)
+                                        : PlacePreferring(engine, gang);
   if (!decisions.back().is_placed() && gang.size() > 1)
     decisions = PlacePreferring(engine, {gang[0]});
   if (!decisions[0].is_placed()) {

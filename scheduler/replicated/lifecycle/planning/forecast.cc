@@ -18,6 +18,7 @@
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/request_builder.h"
+#include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/node_failures.h"
 #include "scheduler/search/memory_limit.h"
 #include "scheduler/search/query.h"
@@ -251,7 +252,11 @@ class Forecaster {
     for (PlacedVmRecord& each : guests) {
       ++effort_;
       const Holding holding = each.vm.holding();
-      if (std::exchange(each.vm.node, node) != node) each.record.clear_migration();
+      if (std::exchange(each.vm.node, node) != node) {
+        // Its booking on the drained node would tie it to that node by affinity.
+        ReleaseHold(table_.hold(each.record.migration().hold()), editor_.state().specs(), trial_);
+        each.record.clear_migration();
+      }
       const stored::VmRecord& record = each.record;
       const bool will_run =
           is_recovery ? RunsAfterFence(record)
@@ -309,6 +314,8 @@ class Forecaster {
 
   bool Place(absl::Span<const ResidentVm> unit, std::vector<VmToPlace> gang, Tier tier) {
     if (budget_.IsExhausted()) return false;
+    // A stopped VM gets a hold only with its gang, or after the search has placed the running VMs.
+    if (unit.size() == 1 && unit[0].is_stopped && packing_ != Packing::kSearched) return false;
     for (size_t i = 0; i < unit.size() && packing_ == Packing::kKept; ++i)
       gang[i].node = held_.FindTarget(editor_.fleet(), unit[i].id);
     const auto [decisions, memory_fit] = tier == Tier::kRecovery && HasMemoryLimit(engine_)
