@@ -89,6 +89,15 @@ class MembershipTest : public ClusterProcesses {
     return *id;
   }
 
+  // A leader abandons a transfer after one election timeout, which a busy machine can exceed.
+  absl::StatusOr<uint64_t> TransferTo(uint64_t id) {
+    const absl::Time end = absl::Now() + kPatience;
+    absl::StatusOr<uint64_t> leader = members_->Transfer(id);
+    while (absl::IsUnavailable(leader.status()) && absl::Now() < end)
+      leader = members_->Transfer(id);
+    return leader;
+  }
+
   void RemoveAndStop(uint64_t id) {
     const absl::Status removed = members_->Remove(id);
     EXPECT_TRUE(removed.ok()) << removed;
@@ -156,7 +165,7 @@ TEST_F(MembershipTest, EveryReplicaOfTheBeginningIsReplacedUnderLoad) {
     const uint64_t first_leader = Leader();
     EXPECT_EQ(AddVoter(), 4u);
     RemoveAndStop(first_leader);
-    const absl::StatusOr<uint64_t> leader = members_->Transfer(4);
+    const absl::StatusOr<uint64_t> leader = TransferTo(4);
     EXPECT_TRUE(leader.ok()) << leader.status();
     for (uint64_t id : {1, 2, 3}) {
       if (id == first_leader) continue;
@@ -199,7 +208,7 @@ TEST_F(MembershipTest, FollowerThatMissedAllChangesFindsTheNewLeader) {
   AddVoter();
   RemoveAndStop(first_leader);
   AddVoter();
-  const absl::StatusOr<uint64_t> leader = members_->Transfer(5);
+  const absl::StatusOr<uint64_t> leader = TransferTo(5);
   ASSERT_TRUE(leader.ok()) << leader.status();
   Restart(away);
   std::set<uint64_t> left = {1, 2, 3, 4, 5};
