@@ -52,7 +52,8 @@ class FreshDirectory {
 void SetEnvironment(const TestOrder& order, const std::string& directory) {
   for (const char* name :
        {"XML_OUTPUT_FILE", "TEST_PREMATURE_EXIT_FILE", "TEST_SHARD_INDEX", "TEST_TOTAL_SHARDS",
-        "TEST_SHARD_STATUS_FILE", "TESTBRIDGE_TEST_ONLY", "GTEST_OUTPUT", "GTEST_FILTER"}) {
+        "TEST_SHARD_STATUS_FILE", "TESTBRIDGE_TEST_ONLY", "GTEST_OUTPUT", "GTEST_FILTER",
+        "GTEST_SHARD_INDEX", "GTEST_TOTAL_SHARDS", "GTEST_SHARD_STATUS_FILE"}) {
     unsetenv(name);
   }
   setenv("BLIXARD_SEARCHES", "full", 1);  // a mutant may show only in a late seed
