@@ -18,6 +18,7 @@ UNPOOLED = Measured("without pools", "naive, counted")
 
 CREATE = Row("Create a VM, 64 calls in flight", "CreateVm, 64 in flight", ETCD)
 PLACE = Row("Remove and place a VM, 100,000 mixed nodes", "remove + place, hosts_azure_zones")
+SLOWEST = Row("The slowest built-in workload", "remove + place, one_zone_worst_fit")
 HUAWEI = Row("VMs placed, of 4,998 in Huawei's trace C1", "VMs placed, Huawei C1", BEST_FIT)
 COMMITS = [
     Row("Raft commits over TCP, 1 in flight", "Raft commits, TCP, 1 in flight", C_RAFT),
@@ -34,7 +35,7 @@ ALLOCATIONS = [
 
 # By the name in a page's <!-- bench:NAME -->.
 TABLES = {
-    "headlines": [*ALLOCATIONS, POOL, *COMMITS, PLACE, HUAWEI, CREATE],
+    "headlines": [*ALLOCATIONS, POOL, *COMMITS, PLACE, SLOWEST, HUAWEI, CREATE],
     "service": [
         Row("Create a VM, 1 call in flight", "CreateVm, 1 in flight"),
         CREATE,
@@ -55,6 +56,7 @@ TABLES = {
     ],
     "scheduler": [
         PLACE,
+        SLOWEST,
         Row("With an uncached custom score", "remove + place, custom_score"),
         Row("By measured load", "remove + place by measured load, 100000 nodes"),
         Row("State per node, without its name", "a node in the applied state, excluding its name"),
@@ -72,6 +74,7 @@ TABLES = {
         Row("Large VMs that fit after 150 moves, state H", "large VMs that fit, H, 150 moves", Bound("upper bound")),
         Row("Load deviation after 600 moves, state F", "load deviation, F, 600 moves", Bound("lower bound")),
         Row("Preemption, mean", "preemption among 100,000 nodes, mean"),
+        Row("Preemption, longest", "preemption among 100,000 nodes, max"),
     ],
     "balancer": [
         Row("Overloaded node samples", "balancer: overloaded node samples", BEST_MOVE),
@@ -80,6 +83,8 @@ TABLES = {
     "raft": [
         *COMMITS,
         Row("Raft commits over gRPC, 1 in flight", "Raft commits, gRPC, 1 in flight", C_RAFT),
+        Row("Raft commits over gRPC, 512 in flight", "Raft commits, gRPC, 512 in flight", C_RAFT),
+        Row("Their p99 latency", "Raft commits, gRPC, 512 in flight, p99", C_RAFT),
         Row("p99 latency during a snapshot at 80 MiB/s", "p99 latency during a snapshot at 80 MiB/s"),
         Row("1,000 idle groups, CPU per process", "1000 groups: idle CPU per process"),
         Row("1,000 idle groups, memory per group", "1000 groups: resident memory per idle group"),
