@@ -25,6 +25,8 @@ using NodesByVm = std::map<uint64_t, NodeId>;
 
 // Looks for nodes for all VMs that fit alone, at their full memory. Empty if it fails.
 NodesByVm SearchPacking(Engine& engine, absl::Span<const ResidentVm> vms, size_t& effort) {
+  effort += vms.size();
+  if (vms.size() > kMaxSearchedVms) return {};
   Transaction search(engine.journal);
   for (const ResidentVm& vm : vms) search.Release(vm.claim, vm.holding);
   std::vector<uint64_t> ids;
@@ -38,7 +40,6 @@ NodesByVm SearchPacking(Engine& engine, absl::Span<const ResidentVm> vms, size_t
     ids.push_back(vm.id);
     gang.push_back(member);
   }
-  effort += vms.size();
   if (gang.empty()) return {};
   size_t steps = 0;
   const GangPlan plan =
@@ -91,7 +92,7 @@ std::vector<ResidentVm> PackLostVms(Engine& engine, std::vector<ResidentVm> vms,
   {
     Transaction greedy(engine.journal);
     std::vector<ResidentVm> left_over = PackInOrder(engine, vms, {}, place);
-    if (search_effort == nullptr || vms.size() > kMaxSearchedVms ||
+    if (search_effort == nullptr || (vms.size() > kMaxSearchedVms && !vms.back().is_stopped) ||
         std::ranges::all_of(left_over, &ResidentVm::is_stopped)) {
       greedy.Commit();
       return left_over;

@@ -255,6 +255,51 @@ TEST_F(HeldRoomTest, StoppedMemberDoesNotPullItsGroupIntoTheRoomOfOthers) {
   for (const char* vm : {"running", "one", "two"}) EXPECT_NE(NodeOf(vm), "a") << vm;
 }
 
+TEST_F(HeldRoomTest, MemberOfLowPriorityYieldsToAHigherOneOutsideItsGroup) {
+  AddHosts("a", 16);
+  AddHosts("b", 6);
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
+  Boot("high", {.vcpus = 2, .node = "a", .group = "g", .priority = 5});
+  Boot("middle", {.vcpus = 4, .node = "a", .priority = 3});
+  Boot("low", {.vcpus = 4, .node = "a", .group = "g"});
+  PowerOffAndFence("a");
+  EXPECT_EQ(NodeOf("high") + NodeOf("middle") + NodeOf("low"), "bba");
+}
+
+TEST_F(HeldRoomTest, StoppedMemberYieldsAlsoIfTheVmsAreTooManyToSearch) {
+  constexpr uint32_t kVms = 260;
+  AddHosts("a", kVms + 10);
+  AddHosts("b", kVms + 2);
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
+  Boot("running", {.vcpus = 2, .node = "a", .group = "g"});
+  AddStopped("stopped", {.vcpus = 8, .node = "a", .group = "g"});
+  for (uint32_t i = 0; i < kVms; ++i) Do(calls::Submit("v" + std::to_string(i), {.node = "a"}));
+  Wait(5);
+  PowerOffAndFence("a");
+  Wait(300);
+  EXPECT_EQ(NodeOf("stopped"), "a");
+  EXPECT_EQ(UsedVcpus("a"), 8U);
+}
+
+TEST_F(HeldRoomTest, StoppedMemberOfAnUnfencedNodeGoesToItsHeldRoom) {
+  for (const auto& [node, vcpus] :
+       {std::pair<std::string, uint32_t>{"a1", 16}, {"a2", 16}, {"b1", 8}, {"b2", 3}, {"c1", 7}}) {
+    Do(calls::AddNode({.name = node, .capacity = Size(vcpus), .labels = {{"rack", {node[0]}}}}));
+    hosts[node] = {};
+  }
+  Wait(2);
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether, .key = "rack"}));
+  Boot("running", {.vcpus = 4, .node = "a1", .group = "g"});
+  AddStopped("stopped", {.node = "a2", .group = "g", .priority = 1});
+  AddStopped("other", {.node = "a1", .priority = 1});
+  Boot("one", {.vcpus = 4, .node = "a2"});
+  Boot("two", {.vcpus = 4, .node = "a1"});
+  for (const char* node : {"a1", "a2"}) hosts[node].PowerOff();
+  Wait(kLease + 5);
+  for (const char* node : {"a1", "a2"}) PowerOffAndFence(node);
+  EXPECT_EQ(UsedVcpus("a1") + UsedVcpus("a2"), 0U);
+}
+
 // Otherwise each fence and each deletion would place all the blocked VMs again.
 TEST_F(HeldRoomTest, RecoveryThatIsTooLargeToSearchNeedsNoForecast) {
   for (const auto& [node, vms] : {std::pair{"a", 8U}, {"b", 600U}}) {

@@ -111,15 +111,20 @@ void AvoidLastResort(Engine& engine, RequestBuilder& requests, Claim& claim) {
     claim.excluded_rows = claim.last_resort_rows;
 }
 
-// As PlacePreferring, for a gang that the forecast has placed in full. Its nodes are tried without
+// As PlacePreferring. If the forecast has room for all, a gang first tries its targets without
 // sparing held room, or a member would have to leave free what another one has just taken.
-std::vector<Decision> PlaceOnHeldRoom(Engine& engine, RequestBuilder& requests,
+std::vector<Decision> PlaceOnHeldRoom(const Editor& editor, RequestBuilder& requests,
                                       const std::vector<VmToPlace>& gang) {
-  std::vector<VmToPlace> held = gang;
-  for (VmToPlace& vm : held)
-    vm.claim = requests.Without(kHeldRoomRule, vm.claim).value_or(vm.claim);
-  std::vector<Decision> decisions = PlaceAll(engine, held);
-  return decisions.back().is_placed() ? decisions : PlacePreferring(engine, gang);
+  Engine& engine = editor.state().engine();
+  if (gang.size() > 1 && !editor.controller_state().held_room.forecast().is_short &&
+      std::ranges::count(gang, kNoNode, &VmToPlace::node) == 0) {
+    std::vector<VmToPlace> held = gang;
+    for (VmToPlace& vm : held)
+      vm.claim = requests.Without(kHeldRoomRule, vm.claim).value_or(vm.claim);
+    std::vector<Decision> decisions = PlaceAll(engine, held);
+    if (decisions.back().is_placed()) return decisions;
+  }
+  return PlacePreferring(engine, gang);
 }
 
 // By the rules of PackLostVms: the lost VMs that affinity ties together leave their groups, and
@@ -136,7 +141,6 @@ MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
   std::ranges::stable_partition(lost, comes_along, &Member::guest);
   Transaction transaction(engine.journal);
   std::vector<DecodedVm> specs;
-  bool is_held_in_full = true;
   std::vector<VmToPlace> gang;
   RequestBuilder requests(editor, {.move = kRecoveryRules});
   for (const auto& [guest, target] : lost) {
@@ -148,13 +152,9 @@ MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
     // Other nodes than the held ones might leave less for the VMs of nodes that are fenced later.
     gang.push_back({.claim = WithoutQuota(requests.Build(transaction.arena(), claim, guest)),
                     .node = held.FindTarget(editor.fleet(), guest.id())});
-    is_held_in_full = is_held_in_full && gang.back().node != kNoNode &&
-                      held.Find(guest.id())->memory_fit == Forecast::MemoryFit::kInFull;
   }
   if (gang.size() == 1) AvoidLastResort(engine, requests, gang[0].claim);
-  std::vector<Decision> decisions = is_held_in_full && gang.size() > 1
-                                        ? PlaceOnHeldRoom(engine, requests, gang)
-                                        : PlacePreferring(engine, gang);
+  std::vector<Decision> decisions = PlaceOnHeldRoom(editor, requests, gang);
   if (!decisions.back().is_placed() && gang.size() > 1)
     decisions = PlacePreferring(engine, {gang[0]});
   if (!decisions[0].is_placed()) {
@@ -176,6 +176,15 @@ MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
 // Stopped VMs on healthy nodes can follow the guest, if it fits nowhere near them.
 MoveGroup PlanWithStoppedVms(const Editor& editor, const PlacedVmRecord& guest) {
   MoveGroup move_group = PlanMove(editor, kRecoveryRules, guest, kNoNode);
+  if (move_group.members.size() > 1) {
+    // Members on a node that is only silent have holds, which the other lost VMs count on.
+    std::vector<Member> members = move_group.members;
+    for (auto& [member, target] : members)
+      target = {.node =
+                    editor.controller_state().held_room.FindTarget(editor.fleet(), member.id())};
+    MoveGroup held = PlanMoveGroup(editor, kRecoveryRules, std::move(members));
+    if (!held.blocker) move_group = std::move(held);
+  }
   for (const auto& [member, target] : move_group.members) {
     if (MayRestartElsewhere(editor, member) || IsDown(editor.table(), member.record)) continue;
     return {.blocker = BlockedBy(guest.record, "no node fits its affinity to VM \"",
