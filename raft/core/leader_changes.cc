@@ -165,6 +165,8 @@ void Leader::FoundGroupIfNew() {
 
 // None as long as a member is away, has stored nothing yet, or has not said what it knows.
 FeatureLevel Leader::LevelOfAll() const {
+  // The followers can commit entries that are not yet on the leader's disk.
+  if (state_.log.stable_index() == LogIndex{0}) return {};
   FeatureLevel level = state_.WantedLevel();
   for (const Member& member : members_) {
     if (&member == self_) continue;

@@ -102,6 +102,26 @@ TEST(FeatureLevelTest, ALearnerCountsToo) {
   EXPECT_EQ(LevelOf(group, kOne), FeatureLevel{});
 }
 
+// After a crash with an empty log, it would look like a voter that has lost its disk.
+TEST(FeatureLevelTest, LeaderWaitsUntilItHasStoredAnEntryItself) {
+  RawNodeConfig config = ConfigOf({.raft = 1});
+  config.async_storage_writes = true;
+  ReplicaGroup group(config, ThreeVoters());
+  group.node(kOne).Campaign();
+  while (group.node(kOne).role() != Role::kLeader) {
+    group.WorkAll();
+    group.Deliver(0);
+  }
+  group.Hold(kOne);
+  PassTicks(group, kOne, 4);
+  ASSERT_GT(group.node(kOne).commit_index(), LogIndex{0});
+  ASSERT_EQ(group.node(kOne).log().stable_index(), LogIndex{0});
+  EXPECT_EQ(LevelOf(group, kTwo), FeatureLevel{});
+  group.Release(kOne);
+  PassTicks(group, kOne, 4);
+  EXPECT_EQ(LevelOf(group, kTwo), FeatureLevel{.raft = 1});
+}
+
 TEST(FeatureLevelTest, AnOlderVersionDoesNotStartOnTheLog) {
   ReplicaGroup group(ConfigOf({.raft = 1, .state_machine = 2}), ThreeVoters());
   Elect(group, kOne);
