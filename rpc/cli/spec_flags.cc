@@ -183,12 +183,12 @@ absl::Status KeepOwnerLabel(const LabelMap& before, LabelMap& after) {
   const std::string key = scheduler::kOwnerLabel;
   if (after.contains(key) && (!before.contains(key) || before.at(key) != after.at(key))) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "--label: ", key, " is read-only; change the owner with blixardctl apply --take-over"));
+        "--label: ", key, " is read-only; change it with blixardctl apply --take-over"));
   }
   if (before.contains(key) && after.insert({key, before.at(key)}).second) {
     PrintWarning(
         absl::StrCat("the manifest ", before.at(key),
-                     " stays the owner, and can prune it; end that with set --remove-label ", key));
+                     " still manages and can prune it; end that with set --remove-label ", key));
   }
   return absl::OkStatus();
 }

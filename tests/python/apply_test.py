@@ -120,7 +120,7 @@ class OwnershipTest(ApplyCase):
         self.apply(manifest(vm("v")))
         for command, owner in (("vm update v", "app"), ("node update a", "site")):
             self.ctl(f"{command} --label {OWNER}=other", "read-only", code=2)
-            self.assertNotIn(f"removed label {OWNER}", self.ctl(f"{command} --label x=y", f"{owner} stays the owner"))
+            self.assertNotIn(f"removed label {OWNER}", self.ctl(f"{command} --label x=y", f"{owner} still manages"))
             self.ctl(f"{command} --label {OWNER}={owner}", "removed label x=y")
         self.assertEqual(self.owners(), {"v": "app"})
         older_update: dict[str, Any] = {"name": "a", "if_version": self.client.get_node(name="a").version,

@@ -31,7 +31,7 @@ absl::Status SettleOwner(const Editor& editor, const OwnerChange& change,
     if (stated) {
       return absl::InvalidArgumentError(
           absl::StrCat("the label ", kOwnerLabel,
-                       " is read-only; change the owner with blixardctl apply --take-over"));
+                       " is read-only; change it with blixardctl apply --take-over"));
     }
   }
   std::erase_if(after, IsOwnerLabel);

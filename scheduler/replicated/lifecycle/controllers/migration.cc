@@ -263,7 +263,7 @@ Blocker DescribeWait(const Editor& editor, const PlacedVmRecord& guest) {
   const NodeId end = AwaitedEnd(guest);
   const stored::NodeRecord& node = editor.table().node(end);
   if (!HasAgent(node)) {
-    return WaitingFor(guest.record, "the owner to confirm or abort the migration to ",
+    return WaitingFor(guest.record, "an operator to confirm or abort the migration to ",
                       editor.Describe(TargetOf(guest)));
   }
   if (IsOverdue(node)) {
