@@ -2,54 +2,11 @@
 #include <string>
 #include <utility>
 
-#include "scheduler/planners/batch.h"
-#include "scheduler/replicated/leader/what_if.h"
 #include "scheduler/replicated/lifecycle/controllers/controllers.h"
-#include "tests/scheduler/lifecycle/fixture.h"
+#include "tests/scheduler/lifecycle/held_room_fixture.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
-
-class HeldRoomTest : public LifecycleTest {
- protected:
-  static constexpr int kHoldSeconds = 600;
-
-  HeldRoomTest() { SetMassFailurePercent(100); }
-
-  void SetMassFailurePercent(uint32_t percent) {
-    Do(calls::Configure([&](stored::Settings& all) { all.set_mass_failure_percent(percent); }));
-  }
-  void Silence(const std::string& letters) {
-    for (const char letter : letters) hosts[{letter}].PowerOff();
-    Wait(kLease + 5);
-  }
-  void AddStopped(const std::string& vm, const Wish& wish) {
-    Boot(vm, wish);
-    Do(calls::Stop(vm));
-    Wait(2);
-  }
-  void ExpectWaitsFor(uint64_t id, const std::string& node) const {
-    EXPECT_THAT(Op(id).reason(), testing::HasSubstr("held for the VMs of node \"" + node));
-  }
-  size_t CountFitting(uint32_t vcpus) const {
-    WhatIf what_if(planner());
-    const VmNeeds needs = {.vm = {.resources = Size(vcpus)}};
-    const Claim claim = what_if.BuildRequest(WhatIf::Subject::kNew, "new", needs, "").value();
-    return CountPlacements(what_if.state().engine(), {.claim = claim}, 100, [] { return false; })
-        .value();
-  }
-  // Returns while the empty host "a" reboots. The VMs of "b" then need both "a" and "c".
-  uint64_t StartRollout() {
-    AddHosts("a", 4);
-    AddHosts("bc");
-    Boot("one", {.vcpus = 4, .node = "b"});
-    Boot("two", {.vcpus = 4, .node = "b"});
-    Boot("three", {.vcpus = 4, .node = "c"});
-    const uint64_t id = Do(calls::Maintain());
-    for (int i = 0; i < 20 && hosts.maintained().empty(); ++i) Wait(1);
-    return id;
-  }
-};
 
 TEST_F(HeldRoomTest, NewVmsGetOnlyWhatASilentNodeLeaves) {
   AddHosts("ab");
@@ -183,121 +140,6 @@ TEST_F(HeldRoomTest, NewLeaderFindsATightPackingOfTheLostVms) {
   Elect();
   PowerOffAndFence("a");
   for (const char* vm : {"urgent", "one", "two"}) EXPECT_NE(NodeOf(vm), "a") << vm;
-}
-
-TEST_F(HeldRoomTest, RoomIsHeldForAStoppedVmWhileARunningOneIsTiedToIt) {
-  AddHosts("ab");
-  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
-  Boot("running", {.vcpus = 3, .node = "a", .group = "g"});
-  AddStopped("stopped", {.vcpus = 2, .node = "a", .group = "g"});
-  Silence("a");
-  EXPECT_EQ(CountFitting(1), 3U);
-  Do(calls::Stop("running"));
-  EXPECT_EQ(CountFitting(1), 8U);
-}
-
-TEST_F(HeldRoomTest, TightPackingIncludesAVmThatIsTiedToAStoppedOne) {
-  AddHosts("a", 12);
-  AddHosts("b", 7);
-  AddHosts("c", 5);
-  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
-  Boot("urgent", {.vcpus = 2, .node = "a", .priority = 1});
-  Boot("large", {.vcpus = 5, .node = "a"});
-  Boot("running", {.vcpus = 4, .node = "a", .group = "g"});
-  AddStopped("stopped", {.node = "a", .group = "g"});
-  PowerOffAndFence("a");
-  for (const char* vm : {"urgent", "large", "running", "stopped"}) EXPECT_NE(NodeOf(vm), "a") << vm;
-}
-
-TEST_F(HeldRoomTest, StoppedMemberYieldsToRunningVmsButNotToStoppedOnes) {
-  AddHosts("a");
-  AddHosts("b", 4);
-  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
-  Boot("running", {.vcpus = 2, .node = "a", .group = "g", .priority = 1});
-  AddStopped("stopped", {.vcpus = 2, .node = "a", .group = "g"});
-  Boot("other", {.vcpus = 2, .node = "a", .priority = 1});
-  const auto recover_copy = [&] {
-    SimulatedHosts copy = hosts;
-    TestCluster trial(copy, Snapshot());
-    copy["a"].PowerOff();
-    trial.Do(calls::Fence("a", Node("a").incarnation()));
-    std::string nodes;
-    for (const char* vm : {"running", "stopped", "other"})
-      nodes += std::string(DescribeVm(trial.state(), vm).value().node_name.view());
-    return nodes;
-  };
-  EXPECT_EQ(recover_copy(), "bab");
-  Do(calls::Stop("other"));
-  Wait(2);
-  EXPECT_EQ(recover_copy(), "bba");
-}
-
-TEST_F(HeldRoomTest, NothingIsHeldForTheStoppedMemberOfAVmThatFitsNowhere) {
-  AddHosts("a", 16);
-  AddHosts("b", 4);
-  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
-  Boot("running", {.vcpus = 6, .node = "a", .group = "g"});
-  AddStopped("stopped", {.vcpus = 4, .node = "a", .group = "g"});
-  Silence("a");
-  EXPECT_EQ(CountFitting(1), 4U);
-}
-
-TEST_F(HeldRoomTest, StoppedMemberDoesNotPullItsGroupIntoTheRoomOfOthers) {
-  AddHosts("a", 12);
-  AddHosts("bc", 6);
-  AddHosts("d", 3);
-  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
-  Boot("running", {.vcpus = 3, .node = "a", .group = "g", .priority = 1});
-  AddStopped("stopped", {.node = "a", .group = "g"});
-  Boot("one", {.vcpus = 4, .node = "a", .priority = 1});
-  Boot("two", {.vcpus = 4, .node = "a"});
-  PowerOffAndFence("a");
-  for (const char* vm : {"running", "one", "two"}) EXPECT_NE(NodeOf(vm), "a") << vm;
-}
-
-TEST_F(HeldRoomTest, MemberOfLowPriorityYieldsToAHigherOneOutsideItsGroup) {
-  AddHosts("a", 16);
-  AddHosts("b", 6);
-  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
-  Boot("high", {.vcpus = 2, .node = "a", .group = "g", .priority = 5});
-  Boot("middle", {.vcpus = 4, .node = "a", .priority = 3});
-  Boot("low", {.vcpus = 4, .node = "a", .group = "g"});
-  PowerOffAndFence("a");
-  EXPECT_EQ(NodeOf("high") + NodeOf("middle") + NodeOf("low"), "bba");
-}
-
-TEST_F(HeldRoomTest, StoppedMemberYieldsAlsoIfTheVmsAreTooManyToSearch) {
-  constexpr uint32_t kVms = 260;
-  AddHosts("a", kVms + 10);
-  AddHosts("b", kVms + 2);
-  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
-  Boot("running", {.vcpus = 2, .node = "a", .group = "g"});
-  AddStopped("stopped", {.vcpus = 8, .node = "a", .group = "g"});
-  for (uint32_t i = 0; i < kVms; ++i) Do(calls::Submit("v" + std::to_string(i), {.node = "a"}));
-  Wait(5);
-  PowerOffAndFence("a");
-  Wait(300);
-  EXPECT_EQ(NodeOf("stopped"), "a");
-  EXPECT_EQ(UsedVcpus("a"), 8U);
-}
-
-TEST_F(HeldRoomTest, StoppedMemberOfAnUnfencedNodeGoesToItsHeldRoom) {
-  for (const auto& [node, vcpus] :
-       {std::pair<std::string, uint32_t>{"a1", 16}, {"a2", 16}, {"b1", 8}, {"b2", 3}, {"c1", 7}}) {
-    Do(calls::AddNode({.name = node, .capacity = Size(vcpus), .labels = {{"rack", {node[0]}}}}));
-    hosts[node] = {};
-  }
-  Wait(2);
-  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether, .key = "rack"}));
-  Boot("running", {.vcpus = 4, .node = "a1", .group = "g"});
-  AddStopped("stopped", {.node = "a2", .group = "g", .priority = 1});
-  AddStopped("other", {.node = "a1", .priority = 1});
-  Boot("one", {.vcpus = 4, .node = "a2"});
-  Boot("two", {.vcpus = 4, .node = "a1"});
-  for (const char* node : {"a1", "a2"}) hosts[node].PowerOff();
-  Wait(kLease + 5);
-  for (const char* node : {"a1", "a2"}) PowerOffAndFence(node);
-  EXPECT_EQ(UsedVcpus("a1") + UsedVcpus("a2"), 0U);
 }
 
 // Otherwise each fence and each deletion would place all the blocked VMs again.
