@@ -236,6 +236,7 @@ void AdvancePreemption(Editor& editor, uint64_t id) {
   std::vector<stored::Hold> holds;
   std::vector<std::string> nodes;
   bool is_usable = true;
+  bool has_last_resort = false;
   for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id)) {
     const NodeId node{holds.emplace_back(editor.table().hold(hold)).node()};
     nodes.emplace_back(editor.fleet().name(node));
@@ -244,6 +245,7 @@ void AdvancePreemption(Editor& editor, uint64_t id) {
                       .submission = &editor.table().submission(id)};
     is_usable &= !editor.fleet().room(Fleet::RowOf(node)).cordoned &&
                  FindLack(editor.table(), node, NeedsOf(editor.table(), vm)).empty();
+    has_last_resort |= IsLastResort(editor.table(), node, vm.submission->options().template_name());
   }
   std::optional<Blocker> waiting;
   for (const stored::Hold& hold : holds) {
@@ -262,8 +264,11 @@ void AdvancePreemption(Editor& editor, uint64_t id) {
     nodes.clear();
   }
   EndPreemption(editor, id);
-  if (is_usable &&
-      TryPlace(editor, editor.table().submission(id), Turn::kQueued, nodes).result.ok())
+  const auto place = [&](absl::Span<const std::string> targets) {
+    return TryPlace(editor, editor.table().submission(id), Turn::kQueued, targets).result.ok();
+  };
+  // An eviction can open other nodes too, by way of the failover reserve or a group's rule.
+  if (is_usable && ((has_last_resort && place({})) || place(nodes)))
     return EndRequest(editor, id, stored::Operation::SUCCEEDED);
   SetBlocker(editor, id,
              Blocker{.reason = "its nominated node no longer fits; waiting for capacity",
