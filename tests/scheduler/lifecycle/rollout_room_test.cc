@@ -3,6 +3,7 @@
 #include <string>
 
 #include "tests/scheduler/lifecycle/fixture.h"
+#include "tests/scheduler/lifecycle/rollout_simulation.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -98,6 +99,11 @@ TEST_F(RolloutRoomTest, NodeThatARestoreLeftCordonedReturnsForALostVm) {
   Do(calls::Steer(Event::RESUME));
   Wait(5);
   ExpectRunsOnlyOn("lost", "a");
+}
+
+// In this schedule, the greedy packing holds a target that a lost VM fits only by its samples.
+TEST(RolloutSimulationTest, LostVmsArePackedAgainOnceTheirSamplesExpire) {
+  EXPECT_GT(SimulateRolloutWithDeadHost(6001212), 0U);
 }
 
 TEST_F(RolloutRoomTest, NodeStaysForAVmThatFitsElsewhereOnlyUntilItsSamplesExpire) {

@@ -73,7 +73,8 @@ struct PlayedForecast {
   Forecast forecast;
   // The most urgent lost VM that gets no room, but fits ForecastOptions::without_node.
   std::optional<PlacedVmRecord> stranded;
-  // A lost VM that gets no room fits alone, or may fit with the VMs that it is tied to.
+  // A lost VM that gets no room fits alone, or may fit with the VMs that it is tied to. Or a lost
+  // VM keeps a hold that it cannot use.
   bool is_worth_searching = false;
 };
 
@@ -105,7 +106,9 @@ class Forecaster {
       if (Move({vm}, Tier::kRecovery).empty()) forecast_.vms.back().is_standby = true;
       is_worth_searching |= !FindTyingGroups(engine_.ledger.groups(), vm.claim).empty();
     }
-    is_worth_searching |= std::ranges::any_of(forecast_.vms, &Forecast::Vm::is_standby);
+    is_worth_searching |= std::ranges::any_of(forecast_.vms, [](const Forecast::Vm& vm) {
+      return vm.is_standby || vm.memory_fit == MemoryFit::kByBookings;
+    });
     forecast_.scope = options_.scope;
     held_.Charge(effort_);
     return {std::move(forecast_), std::move(stranded_), is_worth_searching};
