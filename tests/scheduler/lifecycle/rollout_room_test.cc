@@ -101,6 +101,25 @@ TEST_F(RolloutRoomTest, NodeThatARestoreLeftCordonedReturnsForALostVm) {
   ExpectRunsOnlyOn("lost", "a");
 }
 
+TEST_F(RolloutRoomTest, WaitsNameTheSilentTargetOfALostVm) {
+  Do(calls::Configure([](stored::Settings& all) { all.set_mass_failure_percent(100); }));
+  AddMaintainedHost(8);
+  AddHosts("b");
+  Boot("lost", {.vcpus = 8, .node = "b"});
+  hosts["b"].stalls_transfers = true;
+  Do(calls::Migrate("lost", "z"));
+  Wait(5);
+  LoseZDuringPause();
+  PowerOffAndFence("b");
+  Do(calls::Steer(Event::RESUME));
+  Wait(5);
+  const std::string way_out = "node \"z\", which is silent; fence it";
+  EXPECT_THAT(Op(table().FindMaintenance()).reason(), testing::HasSubstr(way_out));
+  ExpectRefused(calls::Submit("new"), OutcomeCode::kNoFit, way_out);
+  PowerOffAndFence("z");
+  EXPECT_EQ(NodeOf("lost"), "a");
+}
+
 // In this schedule, the greedy packing holds a target that a lost VM fits only by its samples.
 TEST(RolloutSimulationTest, LostVmsArePackedAgainOnceTheirSamplesExpire) {
   EXPECT_GT(SimulateRolloutWithDeadHost(6001212), 0U);

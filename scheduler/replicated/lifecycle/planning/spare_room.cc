@@ -33,6 +33,13 @@ bool IsRecoverySearchable(const Editor& editor) {
   return true;
 }
 
+// A migrating VM may have left its fenced source, so its recovery then waits for the target.
+NodeId FindAwaitedNode(const Editor& editor, uint64_t vm, NodeId source) {
+  if (editor.index().silent.empty() || !editor.table().node(source).fenced()) return source;
+  const uint32_t target = editor.table().vm(vm).migration().target();
+  return editor.index().silent.contains(target) ? NodeId{target} : source;
+}
+
 std::string DescribeWayOut(const Editor& editor, NodeId failed) {
   if (editor.table().node(failed).fenced()) return ", which is being recovered";
   return ", which is silent; fence it, bring it back or lower recovery-hold-seconds";
@@ -99,9 +106,10 @@ std::string AwaitHeldRoom(const Editor& editor, Tier tier) {
   };
   NodeId source = kNoNode;
   for (const Forecast::Vm& vm : held.forecast().vms) {
-    if (vm.source == source || !vm.Outranks(RankOf(tier, INT32_MIN)) || held.Find(vm.id) == nullptr)
+    const NodeId awaited = FindAwaitedNode(editor, vm.id, vm.source);
+    if (awaited == source || !vm.Outranks(RankOf(tier, INT32_MIN)) || held.Find(vm.id) == nullptr)
       continue;
-    if (source == kNoNode || duration(vm.source) > duration(source)) source = vm.source;
+    if (source == kNoNode || duration(awaited) > duration(source)) source = awaited;
     if (duration(source) == 2) break;
   }
   if (source == kNoNode) source = held.forecast().next_drain;
@@ -158,9 +166,11 @@ std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node) {
   return held.FindVerdict(node, [&]() -> std::optional<Blocker> {
     const std::optional<PlacedVmRecord> lost = FindVmThatNeeds(editor, node);
     if (!lost) return std::nullopt;
+    const NodeId awaited = FindAwaitedNode(editor, lost->id(), lost->vm.node);
     return WaitingFor(lost->record, "its recovery, which needs the capacity of ",
-                      editor.Describe(node), "; it is on ", editor.Describe(lost->vm.node),
-                      DescribeWayOut(editor, lost->vm.node));
+                      editor.Describe(node),
+                      awaited == lost->vm.node ? "; it is on " : "; it may be on ",
+                      editor.Describe(awaited), DescribeWayOut(editor, awaited));
   });
 }
 
