@@ -101,6 +101,20 @@ TEST_F(RolloutRoomTest, NodeThatARestoreLeftCordonedReturnsForALostVm) {
   ExpectRunsOnlyOn("lost", "a");
 }
 
+// If victims never stopped in the first check, their preemptor could choose others without end.
+TEST_F(RolloutRoomTest, FirstCheckLetsPreemptedVmsStop) {
+  AddMaintainedHost(4);
+  Boot("moved", {.vcpus = 4, .node = "a"});
+  Boot("victim", {.vcpus = 32, .node = "z", .preemptible = true});
+  hosts["z"].stalls_stops = true;
+  Do(calls::Submit("urgent", {.vcpus = 8, .priority = 1, .preempt = true}));
+  const uint64_t id = Do(calls::Maintain({.selector = {{.key = "old", .values = {"yes"}}}}));
+  RunAutomation();
+  hosts["z"].Repair();
+  Wait(200);
+  EXPECT_EQ(Op(id).state(), stored::Operation::SUCCEEDED) << Op(id).reason();
+}
+
 TEST_F(RolloutRoomTest, WaitsNameTheSilentTargetOfALostVm) {
   Do(calls::Configure([](stored::Settings& all) { all.set_mass_failure_percent(100); }));
   AddMaintainedHost(8);
