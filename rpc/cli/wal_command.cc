@@ -201,8 +201,9 @@ void AddRecovery(CLI::App* wal, CommandContext& context) {
   recover->footer(
       "Writes stored only on the lost replicas are discarded, and those replicas must never "
       "restart. Run this on one replica only: the survivor with the highest last term and index in "
-      "its log or latest snapshot. Then start it and the other survivors in --voters, and add new "
-      "replicas as usual. An interrupted run is safe to repeat.\n\n"
+      "its log or latest snapshot. Then start it and the other survivors in --voters. If it may "
+      "have missed a write, keep the agents away, save a backup, and restore that with --hold. "
+      "Otherwise, add new replicas. An interrupted run is safe to repeat.\n\n"
       "Example (replica 1 is the only survivor):\n"
       "  blixardctl wal recover-membership data/1/wal --snapshots data/1/snapshots \\\n"
       "    --voters 1 --i-accept-data-loss\n\n"
