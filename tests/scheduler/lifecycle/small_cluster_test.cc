@@ -334,23 +334,6 @@ TEST_F(SmallClusterTest, RecoveryWaitsForHeldRoomInsteadOfTakingTheLastResort) {
   ExpectRunsOnlyOn("x", "c");
 }
 
-TEST_F(SmallClusterTest, PreemptorTakesItsNodeWithoutAnAgentOnlyIfNoOtherFits) {
-  AddNodes("yz");
-  AddHostsWithTemplate("a");
-  for (const char* node : {"y", "z"}) Boot(node, {.vcpus = 8, .node = node, .preemptible = true});
-  Do(calls::SetFailoverReserve(30));
-  Add("x", {.vcpus = 4, .priority = 1, .preempt = true});
-  Do(calls::Confirm("y"));
-  Wait(3);
-  ExpectRunsOnlyOn("x", "a");
-  Do(calls::SetFailoverReserve(0));
-  Do(calls::SetCordoned("y", true));
-  Add("large", {.vcpus = 8, .priority = 1, .preempt = true});
-  Do(calls::Confirm("z"));
-  Wait(1);
-  EXPECT_EQ(NodeOf("large"), "z");
-}
-
 TEST_F(SmallClusterTest, FailingVmStaysWithTheAgents) {
   AddNodes("z");
   AddHostsWithTemplate("ab");

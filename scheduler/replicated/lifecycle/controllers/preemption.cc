@@ -58,7 +58,7 @@ std::vector<uint64_t> FindHeldMemory(const Editor& editor, absl::Span<const Pree
   return rows;
 }
 
-Nomination Nominate(const Editor& editor, std::vector<Preemptor> preemptors) {
+Nomination PlanNomination(const Editor& editor, std::vector<Preemptor> preemptors) {
   PreemptibleIndex& index = EnsureIndex(editor);
   if (index.size() == 0) return {};
   const std::vector<uint64_t> held_rows = FindHeldMemory(editor, preemptors);
@@ -79,6 +79,17 @@ Nomination Nominate(const Editor& editor, std::vector<Preemptor> preemptors) {
         MakeHold(editor, stored::Hold::NOMINATION, preemptors[i].claim, plan.holdings[i]));
   }
   return nomination;
+}
+
+// A VM stays down on a node of last resort, so any victims elsewhere are better.
+Nomination Nominate(const Editor& editor, std::vector<Preemptor> preemptors) {
+  if (!preemptors.empty() && preemptors[0].claim.last_resort_rows != nullptr) {
+    std::vector<Preemptor> on_agents = preemptors;
+    for (Preemptor& vm : on_agents) vm.claim.excluded_rows = vm.claim.last_resort_rows;
+    Nomination nomination = PlanNomination(editor, std::move(on_agents));
+    if (!nomination.holds.empty()) return nomination;
+  }
+  return PlanNomination(editor, std::move(preemptors));
 }
 
 // The holds come on top of the victims, which could overflow the amounts of a huge node.
@@ -152,9 +163,14 @@ const stored::Hold* FindStoppingGuest(const Editor& editor, NodeId node) {
   return nullptr;
 }
 
+enum class LastResorts : uint8_t { kAllowed, kExcluded };
+
 bool FitsWithoutVictims(const Editor& editor, const stored::Submission& request,
-                        const PlacementPurpose& purpose) {
+                        const PlacementPurpose& purpose, LastResorts last_resorts) {
   ResolvedGang gang(editor, request, purpose);
+  for (VmToPlace& vm : gang.vms()) {
+    if (last_resorts == LastResorts::kExcluded) vm.claim.excluded_rows = vm.claim.last_resort_rows;
+  }
   return gang.status().ok() && PlaceAll(editor.state().engine(), gang.vms()).back().is_placed();
 }
 
@@ -164,12 +180,13 @@ struct Alternative {
   std::optional<Nomination> nomination{};
 };
 
-Alternative FindAlternative(const Editor& editor, uint64_t id, bool may_change_victims) {
+Alternative FindAlternative(const Editor& editor, uint64_t id, bool may_change_victims,
+                            LastResorts last_resorts) {
   const stored::Submission& request = editor.table().submission(id);
   Transaction trial(editor.state().engine().journal);
   for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id))
     ReleaseHold(editor.table().hold(hold), editor.state().specs(), trial);
-  if (FitsWithoutVictims(editor, request, PurposeOf(request))) return {.fits = true};
+  if (FitsWithoutVictims(editor, request, PurposeOf(request), last_resorts)) return {.fits = true};
   return {.nomination = may_change_victims ? FindVictims(editor, request) : std::nullopt};
 }
 
@@ -179,7 +196,8 @@ std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submis
   // No VM is stopped for a shortage that may pass.
   if (editor.controller_state().held_room.Outranks(RankOf(Tier::kQueue)) &&
       FitsWithoutVictims(editor, request,
-                         {.move = PurposeOf(request).move, .ignores_held_room = true}))
+                         {.move = PurposeOf(request).move, .ignores_held_room = true},
+                         LastResorts::kAllowed))
     return std::nullopt;
   ResolvedGang gang(editor, request);
   if (!gang.status().ok()) return std::nullopt;
@@ -253,7 +271,9 @@ void AdvancePreemption(Editor& editor, uint64_t id) {
   }
   if (editor.IsFull()) return;
   if (waiting) {
-    Alternative other = FindAlternative(editor, id, /*may_change_victims=*/waiting->is_blocked);
+    Alternative other = FindAlternative(
+        editor, id, /*may_change_victims=*/waiting->is_blocked,
+        waiting->is_blocked || has_last_resort ? LastResorts::kAllowed : LastResorts::kExcluded);
     if (!other.fits && !other.nomination) {
       editor.controller_state().queue.Sleep(id, WakeOn::kAnyChange, {}, editor.state().ledger());
       editor.controller_state().OnUnmetDemand({});

@@ -101,14 +101,18 @@ bool MayRestartElsewhere(const Editor& editor, const PlacedVmRecord& guest) {
 }
 
 // A VM stays down on a node of last resort, so it rather waits for held room or for samples.
-void AvoidLastResort(Engine& engine, RequestBuilder& requests, Claim& claim) {
-  if (claim.last_resort_rows == nullptr) return;
-  Claim later = requests.Without(kHeldRoomRule, claim).value_or(claim);
-  later.excluded_rows = claim.last_resort_rows;
-  if (AwaitsMemorySamples(engine)) later.needs_samples = false;
-  Transaction trial(engine.journal);
-  if (PlanPlacement(engine, trial, {.claim = later}).is_placed())
+void AvoidLastResort(Engine& engine, RequestBuilder& requests, std::vector<VmToPlace>& gang) {
+  if (std::ranges::none_of(gang, &Claim::last_resort_rows, &VmToPlace::claim)) return;
+  std::vector<VmToPlace> later;
+  for (const VmToPlace& vm : gang) {
+    Claim claim = requests.Without(kHeldRoomRule, vm.claim).value_or(vm.claim);
     claim.excluded_rows = claim.last_resort_rows;
+    if (AwaitsMemorySamples(engine)) claim.needs_samples = false;
+    later.push_back({.claim = claim});
+  }
+  const Transaction trial(engine.journal);
+  if (!PlaceAll(engine, later).back().is_placed()) return;
+  for (VmToPlace& vm : gang) vm.claim.excluded_rows = vm.claim.last_resort_rows;
 }
 
 // As PlacePreferring. If the forecast has room for all, a gang first tries its targets without
@@ -153,7 +157,7 @@ MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
     gang.push_back({.claim = WithoutQuota(requests.Build(transaction.arena(), claim, guest)),
                     .node = held.FindTarget(editor.fleet(), guest.id())});
   }
-  if (gang.size() == 1) AvoidLastResort(engine, requests, gang[0].claim);
+  AvoidLastResort(engine, requests, gang);
   std::vector<Decision> decisions = PlaceOnHeldRoom(editor, requests, gang);
   if (!decisions.back().is_placed() && gang.size() > 1)
     decisions = PlacePreferring(engine, {gang[0]});
@@ -251,7 +255,7 @@ uint64_t FindNomination(const Editor& editor, uint64_t id, uint64_t vm) {
   return 0;
 }
 
-// Says why the guest keeps its nomination: the victims still run, and nothing else fits.
+// Says why the guest keeps its nomination: the victims still run, and nothing as good fits.
 std::optional<Blocker> AwaitNomination(Editor& editor, uint64_t id, const PlacedVmRecord& guest,
                                        uint64_t nomination) {
   const stored::Hold hold = editor.table().hold(nomination);
@@ -263,7 +267,10 @@ std::optional<Blocker> AwaitNomination(Editor& editor, uint64_t id, const Placed
   if (!waiting) return std::nullopt;
   Transaction trial(editor.state().engine().journal);
   ReleaseHold(hold, editor.state().specs(), trial);
-  const MoveGroup move_group = PlanRecovery(editor, guest);
+  MoveGroup move_group = PlanRecovery(editor, guest);
+  if (!waiting->is_blocked && HasAgent(editor.table().node(node)) &&
+      UsesLastResort(editor, move_group))
+    move_group = {.blocker = waiting, .misfit = Misfit::kCordoned};
   WaitForNode(editor, guest, move_group, Preempts::kNo);
   return move_group.blocker ? waiting : std::nullopt;
 }
