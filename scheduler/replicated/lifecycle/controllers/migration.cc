@@ -386,8 +386,9 @@ std::optional<Blocker> CheckSource(const Editor& editor, const PlacedVmRecord& g
   // After a reboot, the guest is gone, or is a new one that may have other CPU features.
   if ((record.observed() != stored::VM_RUNNING || record.host_rebooted()) &&
       !IsDown(table, record)) {
-    // The message of a failed or preempted VM says why it has this step, not why the step is stuck.
-    if (record.message().empty() || record.failures() > 0 || record.preempted_by() != 0)
+    // Only the node can say that the step is stuck. Restarts and preemptions retry by themselves.
+    const bool is_stuck = !record.message().empty() && record.message_node() == record.node();
+    if (!is_stuck || record.failures() > 0 || record.preempted_by() != 0)
       return WaitingFor(record, "its start or stop to be confirmed");
     return BlockedBy(record, "its start or stop is not confirmed: ", record.message());
   }

@@ -186,6 +186,7 @@ Result Confirm(Editor& editor, PlacedVmRecord guest,
   }
   const stored::VmState reached = is_starting ? stored::VM_RUNNING : stored::VM_STOPPED;
   SetMessage(confirm.message(), record);
+  if (confirm.failed() && is_stopping) record.set_message_node(record.node());
   ApplyGuestState(editor, guest, confirm.failed() ? stored::VM_FAILED : reached, kUnknownExit);
   return {};
 }
