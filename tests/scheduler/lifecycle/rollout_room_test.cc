@@ -115,6 +115,28 @@ TEST_F(RolloutRoomTest, FirstCheckLetsPreemptedVmsStop) {
   EXPECT_EQ(Op(id).state(), stored::Operation::SUCCEEDED) << Op(id).reason();
 }
 
+// Until its victim has stopped, the preemptor also books the room of the lost VM.
+TEST_F(RolloutRoomTest, NodeStaysWhileAPreemptionHidesTheRoomOfALostVm) {
+  AddMaintainedHost(8);
+  hosts.Install("b", "other");  // so that it can take only the victim
+  AddHosts("b", 16);
+  Boot("victim", {.vcpus = 4, .node = "a", .preemptible = true});
+  Boot("lost", {.vcpus = 3, .node = "z", .template_name = "t"});
+  LoseZDuringPause();
+  Do(calls::Steer(Event::RESUME));
+  hosts["a"].stalls_stops = true;
+  const uint64_t last_id = table().cluster().last_id();
+  Boot("urgent", {.vcpus = 5, .priority = 1, .preempt = true, .template_name = "t"});
+  ASSERT_LT(table().cluster().last_id(), last_id + 10) << "it keeps starting drains";
+  EXPECT_FALSE(Op(table().FindMaintenance()).blocked());
+  Wait(310);
+  ExpectBlocked(table().FindMaintenance(), "urgent", "preempting VMs on node \"a\"");
+  hosts["a"].Repair();
+  Wait(5);
+  ExpectRunsOnlyOn("urgent", "a");
+  ExpectRecovery();
+}
+
 TEST_F(RolloutRoomTest, WaitsNameTheSilentTargetOfALostVm) {
   Do(calls::Configure([](stored::Settings& all) { all.set_mass_failure_percent(100); }));
   AddMaintainedHost(8);

@@ -45,14 +45,21 @@ std::string DescribeWayOut(const Editor& editor, NodeId failed) {
   return ", which is silent; fence it, bring it back or lower recovery-hold-seconds";
 }
 
-// A forecast leaves out a VM that is preempting, but a cordon would end its nomination.
-std::optional<Blocker> AwaitPreemptingRecovery(const Editor& editor, NodeId node) {
+// A forecast cannot tell whether a nominated node is needed: it leaves out a lost VM that is
+// preempting, and any preemptor is booked on top of its victims. A cordon would end the nomination.
+std::optional<Blocker> AwaitPreemption(const Editor& editor, NodeId node) {
   for (const uint64_t id : IdsOf(editor.index().holds_by_node, node)) {
     const stored::Hold& hold = editor.table().hold(id);
-    if (hold.kind() != stored::Hold::NOMINATION || hold.vm() == 0) continue;
+    if (hold.kind() != stored::Hold::NOMINATION) continue;
     editor.agenda().WaitFor(GuestsTopic(node));
-    return WaitingFor(editor.table().vm(hold.vm()), "its recovery, which is preempting VMs on ",
-                      editor.Describe(node));
+    const std::string what = ", which is preempting VMs on " + editor.Describe(node);
+    if (hold.vm() != 0) return WaitingFor(editor.table().vm(hold.vm()), "its recovery", what);
+    editor.agenda().WaitFor(OperationTopic(hold.operation()));
+    const stored::Operation& request = editor.table().operation(hold.operation());
+    return Blocker{.tenant = request.tenant(),
+                   .vm = request.subject(),
+                   .reason = "waiting for its placement" + what,
+                   .is_blocked = request.blocked()};
   }
   return std::nullopt;
 }
@@ -154,7 +161,7 @@ std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node) {
                                           " stays in service during a mass failure; bring back or "
                                           "fence the nodes that are silent or unheard")};
   }
-  if (std::optional<Blocker> waiting = AwaitPreemptingRecovery(editor, node)) return waiting;
+  if (std::optional<Blocker> waiting = AwaitPreemption(editor, node)) return waiting;
   UpdateHeldRoom(editor, Tier::kDrain);
   editor.agenda().WaitFor(kHeldRoomTopic);
   HeldRoom& held = editor.controller_state().held_room;
