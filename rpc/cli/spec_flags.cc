@@ -186,9 +186,9 @@ absl::Status KeepOwnerLabel(const LabelMap& before, LabelMap& after) {
         "--label: ", key, " is read-only; change it with blixardctl apply --take-over"));
   }
   if (before.contains(key) && after.insert({key, before.at(key)}).second) {
-    PrintWarning(
-        absl::StrCat("the manifest ", before.at(key),
-                     " still manages and can prune it; end that with set --remove-label ", key));
+    PrintWarning(absl::StrCat("the manifest ", before.at(key),
+                              " still manages and can prune it; end that with set --remove-label ",
+                              key));
   }
   return absl::OkStatus();
 }

@@ -29,9 +29,8 @@ absl::Status SettleOwner(const Editor& editor, const OwnerChange& change,
       return absl::OkStatus();
     // If this were ignored, the caller would think that the old owner can no longer prune it.
     if (stated) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("the label ", kOwnerLabel,
-                       " is read-only; change it with blixardctl apply --take-over"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "the label ", kOwnerLabel, " is read-only; change it with blixardctl apply --take-over"));
     }
   }
   std::erase_if(after, IsOwnerLabel);
