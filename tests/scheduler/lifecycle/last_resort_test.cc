@@ -1,4 +1,4 @@
-// Preemptors and groups go to a node without an agent only if no other will do.
+// Preemptors and groups go to a node without an agent only if no other node fits.
 #include <cstdint>
 #include <string>
 
