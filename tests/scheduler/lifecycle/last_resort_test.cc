@@ -1,4 +1,4 @@
-// Preemptors and groups go to a node without an agent only if no other node fits.
+// Lost VMs, preemptors and groups go to a node without an agent only if no other node fits.
 #include <cstdint>
 #include <string>
 
@@ -56,6 +56,48 @@ TEST_F(LastResortTest, PreemptorTakesItsNodeWithoutAnAgentOnlyIfNoOtherFits) {
   Do(calls::Confirm("z"));
   Wait(1);
   EXPECT_EQ(NodeOf("large"), "z");
+}
+
+class ReservedRecoveryTest : public LastResortTest {
+ protected:
+  void Reserve(const char* node) {
+    Do(calls::Reserve(1, {.vcpus = 8, .node = node, .wait_seconds = 3600}));
+  }
+  void LoseHostA() {
+    PowerOffAndFence("a");
+    Wait(10);
+  }
+};
+
+TEST_F(ReservedRecoveryTest, PrefersAReservationToANodeWithoutAnAgent) {
+  AddNodes("z");
+  AddHostsWithTemplate("ac");
+  Add("x", {.vcpus = 8, .node = "a"});
+  Reserve("c");
+  LoseHostA();
+  ExpectRunsOnlyOn("x", "c");
+}
+
+TEST_F(ReservedRecoveryTest, PrefersAReservationToSplittingAGroup) {
+  AddHostsWithTemplate("ac");
+  hosts.Install("d", "t");
+  AddHosts("d", 4);
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kTogether}));
+  for (const char* vm : {"x", "y"}) Add(vm, {.vcpus = 4, .node = "a", .group = "g"});
+  Reserve("c");
+  LoseHostA();
+  for (const char* vm : {"x", "y"}) ExpectRunsOnlyOn(vm, "c");
+}
+
+TEST_F(ReservedRecoveryTest, KeepsAReservationThatStartsNoMoreVms) {
+  AddNodes("yz");
+  AddHostsWithTemplate("ad");
+  for (const char* vm : {"v", "x"}) Add(vm, {.vcpus = 4, .node = "a"});
+  Add("neighbour", {.vcpus = 4, .node = "d"});
+  Reserve("y");
+  LoseHostA();
+  ExpectRunsOnlyOn("v", "d");
+  EXPECT_EQ(NodeOf("x"), "z");
 }
 
 enum class PreemptorKind : uint8_t { kNew, kLost };

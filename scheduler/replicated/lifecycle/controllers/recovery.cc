@@ -227,9 +227,17 @@ void Restart(Editor& editor, uint64_t id, MoveGroup& move_group, uint64_t counte
   });
 }
 
-// Returns whether the guest has moved.
+// How many VMs the plan starts, or -1 if it is blocked.
+ptrdiff_t CountStarts(const Editor& editor, const MoveGroup& plan) {
+  if (plan.blocker) return -1;
+  return std::ranges::count_if(plan.members, [&](const Member& each) {
+    return ShouldRun(each.guest.record) && !UsesLastResort(editor, {.members = {each}});
+  });
+}
+
+// Uses reserved capacity if that starts more VMs than `unreserved`. Returns whether it has.
 bool RestartInReservation(Editor& editor, uint64_t id, const PlacedVmRecord& guest,
-                          uint64_t counted_vm) {
+                          const MoveGroup& unreserved, uint64_t counted_vm) {
   if (!editor.index().reservation_counts.contains(guest.record.tenant())) return false;
   ReservationLoan loan(editor, guest.record.tenant());
   MoveGroup move_group;
@@ -237,7 +245,7 @@ bool RestartInReservation(Editor& editor, uint64_t id, const PlacedVmRecord& gue
     Transaction transaction(editor.state().engine().journal);
     loan.LendAll(transaction);
     move_group = PlanRecovery(editor, guest);
-    if (move_group.blocker) return false;
+    if (CountStarts(editor, move_group) <= CountStarts(editor, unreserved)) return false;
     for (const auto& [member, target] : move_group.members)
       loan.OnPlaced(transaction, DecodedVm(member.vm.resources, member.vm.needs).config().spec,
                     target.node);
@@ -335,10 +343,11 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmReco
   const uint64_t counted_vm = nomination != 0 ? guest.id() : 0;
 
   MoveGroup move_group = PlanRecovery(editor, guest);
+  const bool is_urgent = ShouldRun(guest.record);
+  if (is_urgent && RestartInReservation(editor, id, guest, move_group, counted_vm))
+    return std::nullopt;
   if (!move_group.blocker) Restart(editor, id, move_group, counted_vm);
   if (!move_group.misfit) return move_group.blocker;
-  const bool is_urgent = ShouldRun(guest.record);
-  if (is_urgent && RestartInReservation(editor, id, guest, counted_vm)) return std::nullopt;
   // No VM is stopped for a shortage that may pass.
   const bool may_preempt =
       is_urgent && move_group.blocker->is_blocked && editor.state().level() >= kAutomationLevel;
