@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <string>
 
+#include "scheduler/replicated/lifecycle/editor/pending_queue.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -85,6 +86,63 @@ TEST_F(QueueTest, GangWaitsAsAWholeAndKeepsItsNames) {
   AddNodes("b");
   Wait(1);
   EXPECT_EQ(UsedVcpus("a") + UsedVcpus("b"), 16U);
+}
+
+// In request order, "small" takes the only node that "large" fits, which hides any other limit.
+class MixedGangTest : public LifecycleTest {
+ protected:
+  void ExpectWaitsOnlyUntil(const Call& limit, const Call& lift) {
+    Do(Configure(
+        [](stored::Settings& all) { all.set_default_policy(stored::Settings::MOST_AVAILABLE); }));
+    AddNodes("z", 1);
+    Do(Place("other", {.tenant = "t"}));
+    Do(limit);
+    const uint64_t id =
+        Do(SubmitGang({"small", "large", "last"}, {.vcpus = 2, .tenant = "t", .wait = true}));
+    Call resize = Resize("large", Size(4));
+    resize.tenant = "t";
+    Do(resize);
+    AddNodes("a", 4);
+    AddNodes("bc", 2);
+    Wait(1);
+    ASSERT_EQ(Op(id).reason(), "no node fits: insufficient vCPU");
+    Do(lift);
+    Wait(1);
+    EXPECT_EQ(Op(id).state(), Operation::SUCCEEDED);
+  }
+};
+
+TEST_F(MixedGangTest, StartsWhenTheFailoverReserveIsLowered) {
+  ExpectWaitsOnlyUntil(SetFailoverReserve(20), SetFailoverReserve(0));
+}
+
+TEST_F(MixedGangTest, StartsWhenTheQuotaIsRaised) {
+  ExpectWaitsOnlyUntil(SetVmQuota("t", 3), SetVmQuota("t", 4));
+}
+
+TEST_F(MixedGangTest, StartsWhenASmallVmReleasesQuota) {
+  Call remove = Delete("other");
+  remove.tenant = "t";
+  ExpectWaitsOnlyUntil(SetVmQuota("t", 3), remove);
+}
+
+// Each attempt of such a gang is a search, which would slow down all placements.
+TEST_F(QueueTest, PlacementDoesNotWakeARequestThatWaitsForARelease) {
+  const Ledger& ledger = state().ledger();
+  const ReleasedCapacity released;
+  const stored::Submission request = table().submission(Do(Submit("v", {.wait = true})));
+  PendingQueue queue;
+  for (const uint64_t id : {1U, 2U}) queue.Add(id, request, /*state=*/id);
+  queue.BeginRound(ledger, released);
+  queue.Sleep(1, WakeOn::kRelease, {}, ledger);
+  queue.Sleep(2, WakeOn::kAnyChange, {}, ledger);
+  queue.OnPlacement();
+  queue.BeginRound(ledger, released);
+  EXPECT_EQ(queue.Next(ledger, released), 2U);
+  queue.Remove(2);
+  queue.OnRelease();
+  queue.BeginRound(ledger, released);
+  EXPECT_EQ(queue.Next(ledger, released), 1U);
 }
 
 TEST_F(QueueTest, QueueIsBoundedAndRequestsExpireOrAreDeleted) {

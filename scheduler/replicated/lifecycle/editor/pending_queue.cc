@@ -119,6 +119,7 @@ std::optional<Amounts> PendingQueue::BeginRound(const Ledger& ledger,
                                                 const ReleasedCapacity& released) {
   std::optional<Amounts> least;
   has_events_ &= !classes_.empty();
+  has_release_ &= has_events_;
   if (classes_.empty()) return least;
   if (is_reconfigured_) MeasureTotals(ledger.fleet());
   for (auto at = classes_.begin(); at != classes_.end(); ++at) {
@@ -128,7 +129,7 @@ std::optional<Amounts> PendingQueue::BeginRound(const Ledger& ledger,
       least = Min(least.value_or(members.smallest), members.smallest);
   }
   turns_.clear();  // shares may have fallen
-  has_events_ = is_reconfigured_ = false;
+  has_events_ = has_release_ = is_reconfigured_ = false;
   return least;
 }
 
@@ -138,6 +139,7 @@ bool PendingQueue::ShouldWake(Classes::const_iterator members, const Ledger& led
   if (wake_on == WakeOn::kCapacity) return released.MayFit(members->second.smallest);
   if (!has_events_) return false;
   if (is_reconfigured_ || wake_on == WakeOn::kAnyChange) return true;
+  if (wake_on == WakeOn::kRelease) return has_release_;
   return wake_on == WakeOn::kQuota &&
          MayUseLess(TenantOf(ledger, members->first.tenant), members->second.tenant);
 }

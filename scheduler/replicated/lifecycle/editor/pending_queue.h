@@ -31,6 +31,7 @@ enum class WakeOn : uint8_t {
   kConfiguration,  // nothing else
   kCapacity,       // a release that leaves its node with enough capacity
   kQuota,          // a release after which the tenant uses less of something
+  kRelease,        // every release
   kAnyChange,      // every placement and release
 };
 
@@ -46,7 +47,10 @@ class PendingQueue {
   void Wake(uint64_t id);
 
   // O(1), and without allocation.
-  void OnRelease() { has_events_ |= sleeping(WakeOn::kQuota) + sleeping(WakeOn::kAnyChange) > 0; }
+  void OnRelease() {
+    has_release_ |= sleeping(WakeOn::kRelease) > 0;
+    has_events_ |= has_release_ || sleeping(WakeOn::kQuota) + sleeping(WakeOn::kAnyChange) > 0;
+  }
   void OnPlacement() { has_events_ |= sleeping(WakeOn::kAnyChange) > 0; }
   void OnConfigurationChange() {
     is_reconfigured_ = true;
@@ -98,8 +102,9 @@ class PendingQueue {
   Classes classes_;
   absl::flat_hash_map<uint64_t, Classes::iterator> class_of_;
   std::map<Key, const Class*> awake_;
-  std::array<int64_t, 4> counts_{};  // of the classes, by WakeOn
+  std::array<int64_t, 5> counts_{};  // of the classes, by WakeOn
   bool has_events_ = false;
+  bool has_release_ = false;
   bool is_reconfigured_ = true;
   // A turn in here is never later than the true one, so Next checks only the first. Empty: it must
   // be listed again.

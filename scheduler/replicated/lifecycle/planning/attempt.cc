@@ -266,6 +266,13 @@ Attempt TryPlace(Editor& editor, const stored::Submission& request, Turn turn,
   const bool can_use_more =
       request.preempt() || editor.index().reservation_counts.contains(request.tenant());
   if (attempt.wake_on == WakeOn::kCapacity && can_use_more) attempt.wake_on = WakeOn::kAnyChange;
+  // Unequal members may have room in another arrangement, which some other limit has refused.
+  const auto differs = [&](const NewVm& vm) {
+    return vm.resources != vms[0].resources || vm.needs != vms[0].needs || vm.node != vms[0].node;
+  };
+  if (attempt.wake_on == WakeOn::kCapacity && attempt.vm != vms[0].name &&
+      std::ranges::any_of(vms, differs))
+    attempt.wake_on = WakeOn::kRelease;
   return attempt;
 }
 
