@@ -24,7 +24,8 @@ constexpr size_t kMaxSearchSteps = 2048;
 using NodesByVm = std::map<uint64_t, NodeId>;
 
 // Looks for nodes for all VMs that fit alone, at their full memory. Empty if it fails.
-NodesByVm SearchPacking(Engine& engine, absl::Span<const ResidentVm> vms, size_t& effort) {
+NodesByVm SearchPacking(Engine& engine, absl::Span<const ResidentVm> vms, bool needs_samples,
+                        size_t& effort) {
   effort += vms.size();
   if (vms.size() > kMaxSearchedVms) return {};
   Transaction search(engine.journal);
@@ -34,7 +35,7 @@ NodesByVm SearchPacking(Engine& engine, absl::Span<const ResidentVm> vms, size_t
   for (const ResidentVm& vm : vms) {
     VmToPlace member = {.claim = WithoutQuota(vm.claim)};
     member.claim.load[1] = 0;
-    if (AwaitsMemorySamples(engine)) member.claim.needs_samples = false;
+    if (!needs_samples) member.claim.needs_samples = false;
     Transaction alone(engine.journal);
     if (!PlanPlacement(engine, alone, member).is_placed()) continue;
     ids.push_back(vm.id);
@@ -104,8 +105,12 @@ std::vector<ResidentVm> PackLostVms(Engine& engine, std::vector<ResidentVm> vms,
   const auto stopped = absl::MakeSpan(vms).subspan(running.size());
   Transaction searched(engine.journal);
   for (const ResidentVm& vm : stopped) searched.Release(vm.claim, vm.holding);
-  std::vector<ResidentVm> left_over =
-      PackInOrder(engine, running, SearchPacking(engine, running, *search_effort), place);
+  NodesByVm nodes = SearchPacking(engine, running, /*needs_samples=*/true, *search_effort);
+  if (nodes.size() < running.size() && AwaitsMemorySamples(engine)) {
+    const NodesByVm more = SearchPacking(engine, running, /*needs_samples=*/false, *search_effort);
+    if (more.size() > nodes.size()) nodes = more;
+  }
+  std::vector<ResidentVm> left_over = PackInOrder(engine, running, nodes, place);
   for (const ResidentVm& vm : stopped) searched.Allocate(vm.claim, vm.holding);
   std::ranges::move(PackInOrder(engine, stopped, {}, place), std::back_inserter(left_over));
   searched.Commit();

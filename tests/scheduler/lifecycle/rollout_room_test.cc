@@ -161,6 +161,12 @@ TEST(RolloutSimulationTest, LostVmsArePackedAgainOnceTheirSamplesExpire) {
   EXPECT_GT(SimulateRolloutWithDeadHost(6001212), 0U);
 }
 
+// In these schedules, an empty host never reports samples. The simulation checks the recovery.
+TEST(RolloutSimulationTest, NewLeaderPrefersMemoryThatIsKnownToBeFree) {
+  for (const uint64_t seed : {8000240, 9005370, 9006292, 9016151, 9018614, 9019865})
+    EXPECT_GT(SimulateRolloutWithDeadHost(seed), 0U) << seed;
+}
+
 TEST_F(RolloutRoomTest, NodeStaysForAVmThatFitsElsewhereOnlyUntilItsSamplesExpire) {
   OvercommitB(1);
   LoseZDuringPause();

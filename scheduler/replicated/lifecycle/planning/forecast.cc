@@ -74,7 +74,7 @@ struct PlayedForecast {
   // The most urgent lost VM that gets no room, but fits ForecastOptions::without_node.
   std::optional<PlacedVmRecord> stranded;
   // A lost VM that gets no room fits alone, or may fit with the VMs that it is tied to. Or a lost
-  // VM keeps a hold that it cannot use.
+  // VM's memory is not certain to fit.
   bool is_worth_searching = false;
 };
 
@@ -107,7 +107,7 @@ class Forecaster {
       is_worth_searching |= !FindTyingGroups(engine_.ledger.groups(), vm.claim).empty();
     }
     is_worth_searching |= std::ranges::any_of(forecast_.vms, [](const Forecast::Vm& vm) {
-      return vm.is_standby || vm.memory_fit == MemoryFit::kByBookings;
+      return vm.is_standby || vm.memory_fit != MemoryFit::kInFull;
     });
     forecast_.scope = options_.scope;
     held_.Charge(effort_);
@@ -459,9 +459,13 @@ std::optional<PlacedVmRecord> FindVmThatNeeds(const Editor& editor, NodeId node)
   const PlayedForecast without = PlayBestPacking(editor, {.without_node = node});
   if (without.stranded || !without.forecast.is_short) return without.stranded;
   const Forecast with = ComputeForecast(editor, {.with_node = node});
-  if (ScoreForecast(with) <= ScoreForecast(without.forecast)) return std::nullopt;
+  const bool is_better = ScoreForecast(with) > ScoreForecast(without.forecast);
+  // A drain that has not begun can wait until the samples show whether the lost VMs fit.
+  const bool waits =
+      AwaitsMemorySamples(editor.state().engine()) && !editor.fleet().is_cordoned(node);
   for (const Forecast::Vm& vm : with.vms) {
-    if (vm.target.node != node || vm.is_standby) continue;
+    const bool is_unsure = waits && vm.memory_fit != Forecast::MemoryFit::kInFull;
+    if (vm.is_standby || !(is_unsure || (is_better && vm.target.node == node))) continue;
     const std::vector<PlacedVmRecord> guests = editor.VmsOn(vm.source);
     return *std::ranges::find(guests, vm.id, &PlacedVmRecord::id);
   }
