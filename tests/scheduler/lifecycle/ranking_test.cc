@@ -192,6 +192,38 @@ TEST_F(RankingTest, RecoveryPreemptsAndUsesItsTenantsReservation) {
   EXPECT_EQ(Op(recovery).state(), Operation::SUCCEEDED);
 }
 
+TEST_F(RankingTest, LostAffinityGroupPreemptsWhereAllOfItFits) {
+  AddHosts("abz");
+  Do(AddGroup("app", {.kind = GroupRuleKind::kTogether}));
+  Boot("fixed", {.vcpus = 4, .node = "a"});
+  Boot("cheapest", {.vcpus = 4, .node = "a", .priority = -9, .preemptible = true});
+  for (const char* vm : {"job1", "job2"})
+    Boot(vm, {.vcpus = 4, .node = "b", .priority = -1, .preemptible = true});
+  for (const char* vm : {"db", "web"}) Boot(vm, {.vcpus = 4, .node = "z", .group = "app"});
+  PowerOffAndFence("z");
+  Wait(15);
+  ExpectRunsOnlyOn("db", "b");
+  ExpectRunsOnlyOn("web", "b");
+  ExpectRunsOnlyOn("cheapest", "a");
+  EXPECT_EQ(hosts.starts("cheapest"), 1);
+}
+
+TEST_F(RankingTest, LostAffinityGroupStopsNoNeedlessVictim) {
+  AddHosts("az");
+  Do(AddGroup("app", {.kind = GroupRuleKind::kTogether}));
+  Boot("victim", {.vcpus = 4, .node = "a", .priority = -2, .preemptible = true});
+  Boot("spared", {.vcpus = 4, .node = "a", .priority = -1, .preemptible = true});
+  for (const char* vm : {"db", "web"}) Boot(vm, {.vcpus = 2, .node = "z", .group = "app"});
+  Boot("stopped", {.vcpus = 4, .node = "z", .group = "app"});
+  Do(Stop("stopped"));
+  Wait(5);
+  PowerOffAndFence("z");
+  Elect();
+  Wait(15);
+  for (const char* vm : {"db", "web", "spared"}) ExpectRunsOnlyOn(vm, "a");
+  EXPECT_EQ(hosts.starts("spared"), 1);
+}
+
 TEST_F(RankingTest, LostVmCountsAgainstTheBudgetOfItsVictims) {
   AddHosts("ab");
   Do(AddGroup("apart", {.kind = GroupRuleKind::kApart}));

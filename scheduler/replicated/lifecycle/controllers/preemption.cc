@@ -312,17 +312,25 @@ void WatchNomination(Editor& editor, uint64_t id) {
                          : editor.controller_state().queue.Wake(id);
 }
 
-bool PreemptForRecovery(Editor& editor, uint64_t id, const PlacedVmRecord& guest) {
+bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& lost) {
+  const PlacedVmRecord& guest = lost[0].guest;
   Nomination nomination;
   {
-    const DecodedVm spec(guest.vm.resources, guest.vm.needs);
+    std::vector<DecodedVm> specs;
+    std::vector<Preemptor> gang;
     Transaction trial(editor.state().engine().journal);
-    const Claim booking = trial.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
-    trial.Release(booking, guest.vm.holding());
     RequestBuilder requests(editor, {.move = {PlacementReason::kRecovery}});
-    const Claim claim = requests.Build(trial.arena(), booking, guest);
-    nomination = Nominate(
-        editor, {{.claim = WithoutQuota(claim), .priority = guest.record.options().priority()}});
+    for (const auto& [each, target] : lost) {
+      const DecodedVm& spec = specs.emplace_back(each.vm.resources, each.vm.needs);
+      const Claim booking = trial.Resolve(spec.For(each.record.tenant(), each.vm.until)).value();
+      trial.Release(booking, each.vm.holding());
+      if (!ShouldRun(each.record) || gang.size() == kMaxMoveGroupVms) continue;
+      gang.push_back({.claim = WithoutQuota(requests.Build(trial.arena(), booking, each)),
+                      .priority = each.record.options().priority()});
+    }
+    if (gang.size() > 1) nomination = Nominate(editor, gang);
+    if (!nomination.holds.empty()) gang[0].node = NodeId{nomination.holds[0].node()};
+    nomination = Nominate(editor, {gang[0]});
   }
   // Sparing all victims of one operation must fit a decision.
   const size_t victims = IdsOf(editor.index().victims_by_operation, id).size();

@@ -11,6 +11,7 @@
 
 #include "scheduler/replicated/lifecycle/editor/blocker.h"
 #include "scheduler/replicated/lifecycle/editor/editor.h"
+#include "scheduler/replicated/lifecycle/planning/move_groups.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -32,8 +33,9 @@ void AbandonPreemption(Editor& editor, uint64_t id);
 // The task that gives such a request another turn once its victims are overdue.
 void WatchNomination(Editor& editor, uint64_t id);
 
-// Nominates a node for a guest of the recovery `id`. Returns false if it finds no victims.
-bool PreemptForRecovery(Editor& editor, uint64_t id, const PlacedVmRecord& guest);
+// Nominates a node for the first of these tied VMs of the recovery `id`, if possible one that lets
+// the others follow. Returns false if it finds no victims.
+bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& lost);
 // Evicts the operation's victims on the nominated node that have stopped, and says what is left.
 std::optional<Blocker> AwaitVictims(Editor& editor, uint64_t id, const stored::Hold& nomination);
 

@@ -198,12 +198,16 @@ MoveGroup PlanWithStoppedVms(const Editor& editor, const PlacedVmRecord& guest) 
   return move_group;
 }
 
-MoveGroup PlanRecovery(const Editor& editor, const PlacedVmRecord& guest) {
-  std::vector<Member> lost = FindClosure(editor, guest, SIZE_MAX);
-  const size_t others = std::erase_if(lost, [&](const Member& each) {
+size_t EraseUnrestartable(const Editor& editor, std::vector<Member>& members) {
+  return std::erase_if(members, [&](const Member& each) {
     return !MayRestartElsewhere(editor, each.guest) ||
            FindMoveBlocker(editor.state(), each.guest.ref(), kRecoveryRules);
   });
+}
+
+MoveGroup PlanRecovery(const Editor& editor, const PlacedVmRecord& guest) {
+  std::vector<Member> lost = FindClosure(editor, guest, SIZE_MAX);
+  const size_t others = EraseUnrestartable(editor, lost);
   MoveGroup move_group = PlanRestart(editor, std::move(lost));
   if (move_group.blocker && move_group.blocker->is_blocked && others > 0)
     move_group = PlanWithStoppedVms(editor, guest);
@@ -261,6 +265,16 @@ uint64_t FindNomination(const Editor& editor, uint64_t id, uint64_t vm) {
     if (editor.table().hold(hold).vm() == vm) return hold;
   }
   return 0;
+}
+
+// Tied VMs preempt in turn, because the victims of one may leave room for the next.
+bool Preempt(Editor& editor, uint64_t id, const PlacedVmRecord& guest) {
+  std::vector<Member> lost = FindClosure(editor, guest, SIZE_MAX);
+  EraseUnrestartable(editor, lost);
+  for (const auto& [member, target] : lost) {
+    if (CheckOnlyCopy(editor, member) || FindNomination(editor, id, member.id()) != 0) return false;
+  }
+  return PreemptForRecovery(editor, id, lost);
 }
 
 // Says why the guest keeps its nomination: the victims still run, and nothing as good fits.
@@ -351,7 +365,7 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmReco
   // No VM is stopped for a shortage that may pass.
   const bool may_preempt =
       is_urgent && move_group.blocker->is_blocked && editor.state().level() >= kAutomationLevel;
-  if (may_preempt && !CheckOnlyCopy(editor, guest) && PreemptForRecovery(editor, id, guest)) {
+  if (may_preempt && Preempt(editor, id, guest)) {
     CountRecovery(editor);
     return std::nullopt;
   }
