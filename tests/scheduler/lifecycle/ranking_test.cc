@@ -224,6 +224,34 @@ TEST_F(RankingTest, LostAffinityGroupStopsNoNeedlessVictim) {
   EXPECT_EQ(hosts.starts("spared"), 1);
 }
 
+TEST_F(RankingTest, LostAffinityGroupKeepsItsNodeFromLowerPriorities) {
+  AddHosts("ab");
+  AddHosts("z", 12);
+  Do(AddGroup("app", {.kind = GroupRuleKind::kTogether}));
+  for (int i = 0; i < 4; ++i) {
+    for (const char* node : {"a", "b"})
+      Boot(absl::StrCat("job", node, i), {.vcpus = 2, .node = node, .preemptible = true});
+    Boot(absl::StrCat("app", i), {.vcpus = 2, .node = "z", .group = "app", .priority = 5});
+  }
+  for (const char* vm : {"x", "y"}) Boot(vm, {.vcpus = 2, .node = "z", .priority = 1});
+  const uint64_t recovery = PowerOffAndFence("z");
+  Wait(30);
+  EXPECT_EQ(Op(recovery).state(), Operation::SUCCEEDED) << Op(recovery).reason();
+}
+
+TEST_F(RankingTest, LostVmsCountOnTheVictimsThatAreAlreadyStopping) {
+  AddHosts("az");
+  for (int i = 0; i < 4; ++i) {
+    Boot(absl::StrCat("job", i), {.vcpus = 2, .node = "a", .priority = -1, .preemptible = true});
+    Boot(absl::StrCat("db", i), {.node = "z"});
+  }
+  const uint64_t recovery = PowerOffAndFence("z");
+  EXPECT_EQ(table().index().victims_by_operation.size(), 2U);
+  Wait(10);
+  EXPECT_EQ(Op(recovery).state(), Operation::SUCCEEDED) << Op(recovery).reason();
+  for (int i = 0; i < 4; ++i) EXPECT_EQ(hosts.starts(absl::StrCat("job", i)), 1);
+}
+
 TEST_F(RankingTest, LostVmCountsAgainstTheBudgetOfItsVictims) {
   AddHosts("ab");
   Do(AddGroup("apart", {.kind = GroupRuleKind::kApart}));

@@ -60,7 +60,6 @@ std::vector<uint64_t> FindHeldMemory(const Editor& editor, absl::Span<const Pree
 
 Nomination PlanNomination(const Editor& editor, std::vector<Preemptor> preemptors) {
   PreemptibleIndex& index = EnsureIndex(editor);
-  if (index.size() == 0) return {};
   const std::vector<uint64_t> held_rows = FindHeldMemory(editor, preemptors);
   std::vector<Exclusion> rules(held_rows.empty() ? 0 : preemptors.size());
   for (size_t i = 0; i < rules.size(); ++i) {
@@ -72,7 +71,7 @@ Nomination PlanNomination(const Editor& editor, std::vector<Preemptor> preemptor
   Transaction trial(editor.state().engine().journal);
   const Preemption plan =
       PlanPreemption(editor.state().engine(), trial, index, preemptors, allowance);
-  if (!plan.ok() || plan.victims.empty() || plan.victims.size() > kMaxVictims) return {};
+  if (!plan.ok() || plan.victims.size() > kMaxVictims) return {};
   Nomination nomination = {.victims = plan.victims};
   for (size_t i = 0; i < preemptors.size(); ++i) {
     nomination.holds.push_back(
@@ -193,6 +192,7 @@ Alternative FindAlternative(const Editor& editor, uint64_t id, bool may_change_v
 }  // namespace
 
 std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submission& request) {
+  if (EnsureIndex(editor).size() == 0) return std::nullopt;
   // No VM is stopped for a shortage that may pass.
   if (editor.controller_state().held_room.Outranks(RankOf(Tier::kQueue)) &&
       FitsWithoutVictims(editor, request,
@@ -211,7 +211,7 @@ std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submis
     hold.set_tenant(request.tenant());
     hold.set_counts_toward_quota(true);
   }
-  if (!CanBook(editor.state(), nomination.holds)) return std::nullopt;
+  if (nomination.victims.empty() || !CanBook(editor.state(), nomination.holds)) return std::nullopt;
   return nomination;
 }
 
@@ -313,33 +313,50 @@ void WatchNomination(Editor& editor, uint64_t id) {
 }
 
 bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& lost) {
-  const PlacedVmRecord& guest = lost[0].guest;
+  if (EnsureIndex(editor).size() == 0 && editor.index().victims_by_operation.empty()) return false;
+  const std::vector<uint64_t> victims = IdsOf(editor.index().victims_by_operation, id);
+  std::vector<const PlacedVmRecord*> guests;
   Nomination nomination;
   {
     std::vector<DecodedVm> specs;
-    std::vector<Preemptor> gang;
     Transaction trial(editor.state().engine().journal);
-    RequestBuilder requests(editor, {.move = {PlacementReason::kRecovery}});
-    for (const auto& [each, target] : lost) {
-      const DecodedVm& spec = specs.emplace_back(each.vm.resources, each.vm.needs);
-      const Claim booking = trial.Resolve(spec.For(each.record.tenant(), each.vm.until)).value();
-      trial.Release(booking, each.vm.holding());
-      if (!ShouldRun(each.record) || gang.size() == kMaxMoveGroupVms) continue;
-      gang.push_back({.claim = WithoutQuota(requests.Build(trial.arena(), booking, each)),
-                      .priority = each.record.options().priority()});
+    const auto resolve = [&](const PlacedVmRecord& guest) {
+      const DecodedVm& spec = specs.emplace_back(guest.vm.resources, guest.vm.needs);
+      return trial.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
+    };
+    // Earlier victims overlap with their holds, so that room would be made twice.
+    for (const uint64_t vm : victims) {
+      const PlacedVmRecord victim = editor.VmWithRecord(vm);
+      Claim booking = resolve(victim);
+      booking.group_count = 0;  // it still counts against its disruption budgets
+      trial.Release(booking, victim.vm.holding());
     }
-    if (gang.size() > 1) nomination = Nominate(editor, gang);
-    if (!nomination.holds.empty()) gang[0].node = NodeId{nomination.holds[0].node()};
-    nomination = Nominate(editor, {gang[0]});
+    std::vector<Preemptor> gang;
+    RequestBuilder requests(editor, {.move = {PlacementReason::kRecovery}});
+    for (const auto& [guest, target] : lost) {
+      const Claim booking = resolve(guest);
+      trial.Release(booking, guest.vm.holding());
+      if (!ShouldRun(guest.record) || guest.vm.node != lost[0].guest.vm.node) continue;
+      guests.push_back(&guest);
+      gang.push_back({.claim = WithoutQuota(requests.Build(trial.arena(), booking, guest)),
+                      .priority = guest.record.options().priority()});
+    }
+    if (gang.size() > 1 && gang.size() <= kMaxMoveGroupVms) nomination = Nominate(editor, gang);
+    if (nomination.holds.empty()) nomination = Nominate(editor, {gang[0]});
   }
-  // Sparing all victims of one operation must fit a decision.
-  const size_t victims = IdsOf(editor.index().victims_by_operation, id).size();
-  if (victims + nomination.victims.size() > kMaxVictims ||
+  bool has_victims = !nomination.victims.empty();
+  for (size_t i = 0; i < nomination.holds.size(); ++i) {
+    stored::Hold& hold = nomination.holds[i];
+    hold.set_vm(guests[i]->id());
+    hold.set_tenant(guests[i]->record.tenant());
+    hold.set_name(guests[i]->record.name());
+    for (const uint64_t vm : victims) has_victims |= editor.table().vm(vm).node() == hold.node();
+  }
+  // Ending all nominations of one operation must fit a decision.
+  if (!has_victims || victims.size() + nomination.victims.size() > kMaxVictims ||
+      IdsOf(editor.index().holds_by_operation, id).size() + nomination.holds.size() > kMaxVictims ||
       !CanBook(editor.state(), nomination.holds))
     return false;
-  nomination.holds[0].set_vm(guest.id());
-  nomination.holds[0].set_tenant(guest.record.tenant());
-  nomination.holds[0].set_name(guest.record.name());
   OrderStops(editor, id, nomination);
   return true;
 }

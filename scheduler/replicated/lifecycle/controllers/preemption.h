@@ -33,8 +33,8 @@ void AbandonPreemption(Editor& editor, uint64_t id);
 // The task that gives such a request another turn once its victims are overdue.
 void WatchNomination(Editor& editor, uint64_t id);
 
-// Nominates a node for the first of these tied VMs of the recovery `id`, if possible one that lets
-// the others follow. Returns false if it finds no victims.
+// Nominates nodes for those of the tied VMs that the recovery `id` must start, or else for the
+// first one alone. Returns false if it finds no victims.
 bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& lost);
 // Evicts the operation's victims on the nominated node that have stopped, and says what is left.
 std::optional<Blocker> AwaitVictims(Editor& editor, uint64_t id, const stored::Hold& nomination);

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -260,38 +261,54 @@ bool RestartInReservation(Editor& editor, uint64_t id, const PlacedVmRecord& gue
   return true;
 }
 
-uint64_t FindNomination(const Editor& editor, uint64_t id, uint64_t vm) {
-  for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id)) {
-    if (editor.table().hold(hold).vm() == vm) return hold;
-  }
-  return 0;
+// Those of the guest and of the VMs tied to it, which begin and end together.
+std::vector<uint64_t> FindNominations(const Editor& editor, uint64_t id,
+                                      const PlacedVmRecord& guest) {
+  std::vector<uint64_t> holds = IdsOf(editor.index().holds_by_operation, id);
+  if (holds.empty()) return holds;
+  std::set<uint64_t> tied;
+  for (const Member& each : FindClosure(editor, guest, SIZE_MAX)) tied.insert(each.guest.id());
+  std::erase_if(holds,
+                [&](uint64_t hold) { return !tied.contains(editor.table().hold(hold).vm()); });
+  return holds;
 }
 
-// Tied VMs preempt in turn, because the victims of one may leave room for the next.
 bool Preempt(Editor& editor, uint64_t id, const PlacedVmRecord& guest) {
   std::vector<Member> lost = FindClosure(editor, guest, SIZE_MAX);
   EraseUnrestartable(editor, lost);
-  for (const auto& [member, target] : lost) {
-    if (CheckOnlyCopy(editor, member) || FindNomination(editor, id, member.id()) != 0) return false;
+  for (const Member& each : lost) {
+    if (CheckOnlyCopy(editor, each.guest)) return false;
   }
   return PreemptForRecovery(editor, id, lost);
 }
 
-// Says why the guest keeps its nomination: the victims still run, and nothing as good fits.
-std::optional<Blocker> AwaitNomination(Editor& editor, uint64_t id, const PlacedVmRecord& guest,
-                                       uint64_t nomination) {
-  const stored::Hold hold = editor.table().hold(nomination);
-  const NodeId node{hold.node()};
-  if (editor.fleet().room(Fleet::RowOf(node)).cordoned ||
-      !FindLack(editor.table(), node, NeedsOf(editor.table(), guest.ref())).empty())
-    return std::nullopt;
-  std::optional<Blocker> waiting = AwaitVictims(editor, id, hold);
+// Says why the nominations stay: the victims still run, and nothing as good fits.
+std::optional<Blocker> AwaitNominations(Editor& editor, uint64_t id, const PlacedVmRecord& guest,
+                                        const std::vector<uint64_t>& nominations) {
+  std::vector<stored::Hold> holds;
+  for (const uint64_t hold : nominations) holds.push_back(editor.table().hold(hold));
+  // One VM acts for all, so that no other member can take its room.
+  if (holds[0].vm() != guest.id()) {
+    editor.agenda().WaitFor(GuestsTopic(NodeId{holds[0].node()}));
+    return WaitingFor(guest.record, "the preemption by VM \"", holds[0].name(), "\"");
+  }
+  std::optional<Blocker> waiting;
+  for (const stored::Hold& hold : holds) {
+    const NodeId node{hold.node()};
+    const PlacedVmRecord nominee = editor.VmWithRecord(hold.vm());
+    if (editor.fleet().room(Fleet::RowOf(node)).cordoned ||
+        !FindLack(editor.table(), node, NeedsOf(editor.table(), nominee.ref())).empty())
+      return std::nullopt;
+    KeepWorst(waiting, AwaitVictims(editor, id, hold));
+  }
   if (!waiting) return std::nullopt;
   Transaction trial(editor.state().engine().journal);
-  ReleaseHold(hold, editor.state().specs(), trial);
+  for (const stored::Hold& hold : holds) ReleaseHold(hold, editor.state().specs(), trial);
   MoveGroup move_group = PlanRecovery(editor, guest);
-  if (!waiting->is_blocked && HasAgent(editor.table().node(node)) &&
-      UsesLastResort(editor, move_group))
+  const bool is_worse = (!move_group.blocker && move_group.members.size() < holds.size()) ||
+                        (HasAgent(editor.table().node(NodeId{holds[0].node()})) &&
+                         UsesLastResort(editor, move_group));
+  if (!waiting->is_blocked && is_worse)
     move_group = {.blocker = waiting, .misfit = Misfit::kCordoned};
   WaitForNode(editor, guest, move_group, Preempts::kNo);
   return move_group.blocker ? waiting : std::nullopt;
@@ -348,13 +365,12 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmReco
     return blocker;
   if (std::optional<Blocker> waiting = YieldToRunningVms(editor, id, guest)) return waiting;
   // A VM that preempts has counted toward the rate limit since then.
-  const uint64_t nomination = FindNomination(editor, id, guest.id());
-  if (std::optional<Blocker> waiting = nomination != 0
-                                           ? AwaitNomination(editor, id, guest, nomination)
-                                           : CheckRateLimit(editor, guest))
+  const std::vector<uint64_t> holds = FindNominations(editor, id, guest);
+  if (std::optional<Blocker> waiting = holds.empty() ? CheckRateLimit(editor, guest)
+                                                     : AwaitNominations(editor, id, guest, holds))
     return waiting;
-  if (nomination != 0) EndNomination(editor, nomination);
-  const uint64_t counted_vm = nomination != 0 ? guest.id() : 0;
+  for (const uint64_t hold : holds) EndNomination(editor, hold);
+  const uint64_t counted_vm = holds.empty() ? 0 : guest.id();
 
   MoveGroup move_group = PlanRecovery(editor, guest);
   const bool is_urgent = ShouldRun(guest.record);

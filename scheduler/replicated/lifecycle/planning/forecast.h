@@ -26,7 +26,7 @@ struct ForecastOptions {
 Forecast ComputeForecast(const Editor& editor, const ForecastOptions& options);
 // A VM of a failed node that must go to `node`, cordoned or not, or else it or another such VM gets
 // no room, or less certain memory. Work that spares the held room does not make a node needed, so a
-// drain cannot cause its own withdrawal.
+// drain cannot cause its own withdrawal. A VM that awaits samples needs every uncordoned node.
 std::optional<PlacedVmRecord> FindVmThatNeeds(const Editor& editor, NodeId node);
 
 }  // namespace blixard::scheduler::lifecycle
