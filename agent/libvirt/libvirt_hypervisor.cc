@@ -12,7 +12,6 @@
 #include "absl/strings/str_split.h"
 #include "agent/libvirt/domain_state.h"
 #include "agent/libvirt/domain_template.h"
-#include "agent/libvirt/domain_usage.h"
 #include "agent/libvirt/domain_xml.h"
 #include "agent/libvirt/guest_devices.h"
 #include "agent/libvirt/host_state.h"

@@ -3,10 +3,8 @@
 
 #include <algorithm>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
@@ -14,7 +12,6 @@
 #include "rpc/cli/commands.h"
 #include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/placement_words.h"
-#include "rpc/cli/text_output.h"
 #include "rpc/cli/text_table.h"
 
 namespace blixard::rpc {

@@ -4,7 +4,6 @@
 #include <iostream>
 
 #include "absl/strings/ascii.h"
-#include "rpc/cli/text_output.h"
 
 namespace blixard::rpc {
 namespace {

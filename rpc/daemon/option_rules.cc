@@ -15,7 +15,6 @@
 #include "rpc/client/run_callback.h"
 #include "rpc/daemon/process_log.h"
 #include "rpc/net/host_port.h"
-#include "rpc/net/listening.h"
 #include "rpc/service/access_tokens.h"
 #include "rpc/transport/peer_addresses.h"
 #include "scheduler/filter/plugins.h"

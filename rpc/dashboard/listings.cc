@@ -13,7 +13,6 @@
 #include "absl/strings/string_view.h"
 #include "rpc/dashboard/page_scan.h"
 #include "rpc/operations/operation_reads.h"
-#include "rpc/service/lifecycle_status.h"
 #include "rpc/service/placement_answers.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"

@@ -13,7 +13,6 @@
 #include "rpc/selector/selector_syntax.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
-#include "scheduler/replicated/store/node_failures.h"
 
 namespace blixard::dashboard {
 namespace {

@@ -1,7 +1,5 @@
 #include "rpc/monitoring/unabsorbed_losses.h"
 
-#include <vector>
-
 #include "absl/strings/str_cat.h"
 #include "scheduler/operations/failover.h"
 #include "scheduler/replicated/leader/sandbox.h"

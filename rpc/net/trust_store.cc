@@ -5,7 +5,6 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <map>
 #include <vector>
 
 #include "absl/strings/escaping.h"

@@ -14,13 +14,9 @@
 #include "rpc/operations/plans.h"
 #include "rpc/operations/replica_reports.h"
 #include "rpc/proto/operations.pb.h"
-#include "rpc/server/call_context.h"
-#include "rpc/server/handler.h"
-#include "rpc/server/request_head.h"
 #include "rpc/status/error_status.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
-#include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/format/short_text.h"
 
 namespace blixard::rpc {

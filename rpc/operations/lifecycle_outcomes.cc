@@ -8,7 +8,6 @@
 #include "rpc/operations/operation_reads.h"
 #include "rpc/service/change_outcomes.h"
 #include "rpc/service/specs.h"
-#include "rpc/status/error_status.h"
 #include "rpc/status/valid_text.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"

@@ -2,8 +2,6 @@
 
 #include <glog/logging.h>
 
-#include <array>
-
 #include "rpc/net/http2_allocator.h"
 #include "rpc/server/request_head.h"
 

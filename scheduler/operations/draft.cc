@@ -15,7 +15,6 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "glog/logging.h"
-#include "scheduler/model/labels.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/operations/work_costs.h"
 #include "scheduler/search/memory_limit.h"

@@ -7,7 +7,6 @@
 #include <variant>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "rpc/cli/apply/batch_sender.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/placement_words.h"

@@ -7,7 +7,6 @@
 #include <utility>
 #include <variant>
 
-#include "absl/strings/str_cat.h"
 #include "rpc/cli/apply/file_order.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/client/operations_client.h"

@@ -9,7 +9,6 @@
 #include "rpc/cli/commands.h"
 #include "rpc/cli/confirmation.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/operation/operation_text.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/client/vm_name.h"
 #include "rpc/proto/operations.pb.h"

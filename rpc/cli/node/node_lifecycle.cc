@@ -17,7 +17,6 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/choice_flag.h"
 #include "rpc/cli/confirmation.h"
-#include "rpc/cli/name_flag.h"
 #include "rpc/cli/node/node_show.h"
 #include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/operation/operation_text.h"

@@ -8,7 +8,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/cluster/problems_command.h"
 #include "rpc/cli/commands.h"
@@ -16,7 +15,6 @@
 #include "rpc/cli/group_rules.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
-#include "rpc/cli/name_flag.h"
 #include "rpc/cli/node/cpu_features.h"
 #include "rpc/cli/node/node_show.h"
 #include "rpc/cli/patching.h"

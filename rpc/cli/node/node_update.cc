@@ -15,7 +15,6 @@
 #include "rpc/cli/commands.h"
 #include "rpc/cli/group_rules.h"
 #include "rpc/cli/label_words.h"
-#include "rpc/cli/name_flag.h"
 #include "rpc/cli/node/node_show.h"
 #include "rpc/cli/patching.h"
 #include "rpc/cli/resource_flags.h"

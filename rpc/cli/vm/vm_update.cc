@@ -16,7 +16,6 @@
 #include "rpc/cli/json.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
-#include "rpc/cli/name_flag.h"
 #include "rpc/cli/node/cpu_features.h"
 #include "rpc/cli/patching.h"
 #include "rpc/cli/placement_words.h"

@@ -23,8 +23,6 @@
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/request_builder.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
-#include "scheduler/replicated/store/lifecycle_booking.h"
-#include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::scheduler {
 namespace {

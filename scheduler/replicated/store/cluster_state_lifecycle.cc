@@ -10,7 +10,6 @@
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
-#include "scheduler/replicated/store/shown_node.h"
 #include "scheduler/replicated/store/state_elements.h"
 
 namespace blixard::scheduler {

@@ -3,7 +3,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/lifecycle/controllers/maintenance.h"
-#include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
 
 namespace blixard::scheduler::lifecycle {

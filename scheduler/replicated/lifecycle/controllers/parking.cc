@@ -1,8 +1,6 @@
 #include "scheduler/replicated/lifecycle/controllers/parking.h"
 
 #include <cstdint>
-#include <optional>
-#include <string>
 
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 

@@ -14,7 +14,6 @@
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/ownership.h"
 #include "scheduler/replicated/store/record_fields.h"
-#include "scheduler/replicated/store/shown_node.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
