@@ -252,6 +252,26 @@ TEST_F(RankingTest, LostVmsCountOnTheVictimsThatAreAlreadyStopping) {
   for (int i = 0; i < 4; ++i) EXPECT_EQ(hosts.starts(absl::StrCat("job", i)), 1);
 }
 
+TEST_F(RankingTest, ConcurrentPreemptionsStopOneVictimEach) {
+  AddHosts("az");
+  for (int i = 0; i < 8; ++i)
+    Boot(absl::StrCat("job", i), {.node = "a", .priority = -1, .preemptible = true});
+  Boot("lost", {.node = "z"});
+  hosts["a"].stalls_stops = true;
+  Do(Submit("before", {.node = "a", .preempt = true}));
+  for (const Call& call :
+       {Fence("z", Node("z").incarnation()), Submit("next", {.node = "a", .preempt = true})})
+    EXPECT_EQ(DryRun(call).operations.at(0).state(), Operation::SUCCEEDED);
+  PowerOffAndFence("z");
+  Do(Submit("after", {.preempt = true}));
+  Wait(5);
+  EXPECT_EQ(table().index().victims_by_operation.size(), 3U);
+  hosts["a"].stalls_stops = false;
+  Wait(10);
+  for (const char* vm : {"before", "lost", "after"}) ExpectRunsOnlyOn(vm, "a");
+  for (int i = 0; i < 8; ++i) EXPECT_EQ(hosts.starts(absl::StrCat("job", i)), 1);
+}
+
 TEST_F(RankingTest, LostVmCountsAgainstTheBudgetOfItsVictims) {
   AddHosts("ab");
   Do(AddGroup("apart", {.kind = GroupRuleKind::kApart}));

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -58,8 +59,16 @@ std::vector<uint64_t> FindHeldMemory(const Editor& editor, absl::Span<const Pree
   return rows;
 }
 
+// Other preemptions count on the victims of this operation until they are overdue.
+bool IsOnTime(const Editor& editor, uint64_t id) {
+  const auto first = editor.index().holds_by_operation.lower_bound({id, 0});
+  return first != editor.index().holds_by_operation.end() && first->first == id &&
+         editor.now() < editor.table().hold(first->second).created() + kStopSeconds;
+}
+
 Nomination PlanNomination(const Editor& editor, std::vector<Preemptor> preemptors) {
   PreemptibleIndex& index = EnsureIndex(editor);
+  if (index.size() == 0 && editor.index().victims_by_operation.empty()) return {};
   const std::vector<uint64_t> held_rows = FindHeldMemory(editor, preemptors);
   std::vector<Exclusion> rules(held_rows.empty() ? 0 : preemptors.size());
   for (size_t i = 0; i < rules.size(); ++i) {
@@ -69,9 +78,21 @@ Nomination PlanNomination(const Editor& editor, std::vector<Preemptor> preemptor
   }
   const auto allowance = [&](GroupTable::GroupId group) { return ComputeAllowance(editor, group); };
   Transaction trial(editor.state().engine().journal);
+  // Earlier victims overlap with their holds, so that room would be made twice.
+  std::set<NodeId> freeing;
+  for (const auto& [id, vm] : editor.index().victims_by_operation) {
+    if (!IsOnTime(editor, id)) continue;
+    const PlacedVmRecord victim = editor.VmWithRecord(vm);
+    Claim booking = WithoutQuota(ClaimOf(editor, victim));
+    booking.group_count = 0;  // it still counts against its disruption budgets
+    trial.Release(booking, victim.vm.holding());
+    freeing.insert(victim.vm.node);
+  }
   const Preemption plan =
       PlanPreemption(editor.state().engine(), trial, index, preemptors, allowance);
   if (!plan.ok() || plan.victims.size() > kMaxVictims) return {};
+  const auto is_freed = [&](const Holding& target) { return freeing.contains(target.node); };
+  if (plan.victims.empty() && std::ranges::none_of(plan.holdings, is_freed)) return {};
   Nomination nomination = {.victims = plan.victims};
   for (size_t i = 0; i < preemptors.size(); ++i) {
     nomination.holds.push_back(
@@ -192,7 +213,6 @@ Alternative FindAlternative(const Editor& editor, uint64_t id, bool may_change_v
 }  // namespace
 
 std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submission& request) {
-  if (EnsureIndex(editor).size() == 0) return std::nullopt;
   // No VM is stopped for a shortage that may pass.
   if (editor.controller_state().held_room.Outranks(RankOf(Tier::kQueue)) &&
       FitsWithoutVictims(editor, request,
@@ -211,7 +231,7 @@ std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submis
     hold.set_tenant(request.tenant());
     hold.set_counts_toward_quota(true);
   }
-  if (nomination.victims.empty() || !CanBook(editor.state(), nomination.holds)) return std::nullopt;
+  if (!CanBook(editor.state(), nomination.holds)) return std::nullopt;
   return nomination;
 }
 
@@ -224,13 +244,13 @@ std::optional<Blocker> AwaitVictims(Editor& editor, uint64_t id, const stored::H
   const NodeId node{nomination.node()};
   std::optional<Blocker> waiting;
   size_t left = 0;
-  for (const uint64_t vm : IdsOf(editor.index().victims_by_operation, id)) {
-    const stored::VmRecord& victim = editor.table().vm(vm);
-    if (NodeId{victim.node()} != node) continue;
-    if (IsDown(editor.table(), victim) && !editor.IsFull()) {
-      Evict(editor, editor.VmWithRecord(vm));
+  for (const PlacedVmRecord& victim : editor.VmsOn(node)) {
+    const uint64_t preemptor = victim.record.preempted_by();
+    if (preemptor != id && !IsOnTime(editor, preemptor)) continue;
+    if (IsDown(editor.table(), victim.record) && !editor.IsFull()) {
+      Evict(editor, victim);
     } else if (left++ == 0) {
-      waiting = WaitingFor(victim, "");
+      waiting = WaitingFor(victim.record, "");
     }
   }
   if (waiting) {
@@ -313,28 +333,16 @@ void WatchNomination(Editor& editor, uint64_t id) {
 }
 
 bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& lost) {
-  if (EnsureIndex(editor).size() == 0 && editor.index().victims_by_operation.empty()) return false;
-  const std::vector<uint64_t> victims = IdsOf(editor.index().victims_by_operation, id);
   std::vector<const PlacedVmRecord*> guests;
   Nomination nomination;
   {
     std::vector<DecodedVm> specs;
     Transaction trial(editor.state().engine().journal);
-    const auto resolve = [&](const PlacedVmRecord& guest) {
-      const DecodedVm& spec = specs.emplace_back(guest.vm.resources, guest.vm.needs);
-      return trial.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
-    };
-    // Earlier victims overlap with their holds, so that room would be made twice.
-    for (const uint64_t vm : victims) {
-      const PlacedVmRecord victim = editor.VmWithRecord(vm);
-      Claim booking = resolve(victim);
-      booking.group_count = 0;  // it still counts against its disruption budgets
-      trial.Release(booking, victim.vm.holding());
-    }
     std::vector<Preemptor> gang;
     RequestBuilder requests(editor, {.move = {PlacementReason::kRecovery}});
     for (const auto& [guest, target] : lost) {
-      const Claim booking = resolve(guest);
+      const DecodedVm& spec = specs.emplace_back(guest.vm.resources, guest.vm.needs);
+      const Claim booking = trial.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
       trial.Release(booking, guest.vm.holding());
       if (!ShouldRun(guest.record) || guest.vm.node != lost[0].guest.vm.node) continue;
       guests.push_back(&guest);
@@ -344,16 +352,15 @@ bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& 
     if (gang.size() > 1 && gang.size() <= kMaxMoveGroupVms) nomination = Nominate(editor, gang);
     if (nomination.holds.empty()) nomination = Nominate(editor, {gang[0]});
   }
-  bool has_victims = !nomination.victims.empty();
   for (size_t i = 0; i < nomination.holds.size(); ++i) {
     stored::Hold& hold = nomination.holds[i];
     hold.set_vm(guests[i]->id());
     hold.set_tenant(guests[i]->record.tenant());
     hold.set_name(guests[i]->record.name());
-    for (const uint64_t vm : victims) has_victims |= editor.table().vm(vm).node() == hold.node();
   }
   // Ending all nominations of one operation must fit a decision.
-  if (!has_victims || victims.size() + nomination.victims.size() > kMaxVictims ||
+  if (IdsOf(editor.index().victims_by_operation, id).size() + nomination.victims.size() >
+          kMaxVictims ||
       IdsOf(editor.index().holds_by_operation, id).size() + nomination.holds.size() > kMaxVictims ||
       !CanBook(editor.state(), nomination.holds))
     return false;

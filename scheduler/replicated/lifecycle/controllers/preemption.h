@@ -36,7 +36,7 @@ void WatchNomination(Editor& editor, uint64_t id);
 // Nominates nodes for those of the tied VMs that the recovery `id` must start, or else for the
 // first one alone. Returns false if it finds no victims.
 bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& lost);
-// Evicts the operation's victims on the nominated node that have stopped, and says what is left.
+// Evicts the victims on the nominated node that have stopped, and says what is left.
 std::optional<Blocker> AwaitVictims(Editor& editor, uint64_t id, const stored::Hold& nomination);
 
 }  // namespace blixard::scheduler::lifecycle
