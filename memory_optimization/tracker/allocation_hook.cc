@@ -1,9 +1,10 @@
 // The symbols that the hook replaces: operator new and delete in every form and C malloc with its
-// kind. Each but posix_memalign jumps through an entry of one table (allocation_entries.h) and
-// leaves no frame of its own, so a call site begins at its caller. Linked by
+// kind. They call the entries of one table (allocation_entries.h). Only posix_memalign and str*dup
+// leave a frame, so other call sites begin at the caller. Linked by
 // --config=allocation-tracking, or as the `malloc` of one test.
 #include <malloc.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -122,6 +123,14 @@ void* pvalloc(size_t size) noexcept {
     return nullptr;
   }
   return Go(entries.c_memalign, page, (size + page - 1) / page * page);
+}
+
+// Newer versions of mimalloc replace these two, and do not call malloc.
+char* strdup(const char* text) noexcept { return strndup(text, strlen(text)); }
+char* strndup(const char* text, size_t limit) noexcept {
+  const size_t size = strnlen(text, limit);
+  void* const copy = Go(entries.c_calloc, size + 1, size_t{1});
+  return copy == nullptr ? nullptr : static_cast<char*>(memcpy(copy, text, size));
 }
 
 size_t malloc_usable_size(void* memory) noexcept {
