@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "memory_optimization/byte_writer.h"
 #include "scheduler/replicated/format/resources_codec.h"
