@@ -113,8 +113,7 @@ RemoteClient::RemoteClient(const ClientOptions& options)
 // members.
 absl::Status RemoteClient::Invoke(const UntypedCall& call) {
   absl::Status status = BlockingRemoteCall(*this, call).Run();
-  const auto* const heartbeat =
-      google::protobuf::DynamicCastToGenerated<v1::HeartbeatResponse>(call.response);
+  const auto* const heartbeat = dynamic_cast<const v1::HeartbeatResponse*>(call.response);
   if (status.ok() && heartbeat != nullptr && !heartbeat->member_addresses().empty()) {
     endpoints_.FollowMembers(
         {heartbeat->member_addresses().begin(), heartbeat->member_addresses().end()});
