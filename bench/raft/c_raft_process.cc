@@ -259,7 +259,11 @@ int main(int argc, char** argv) {
     return 2;
   }
   // So that the memory of the log is reused after a snapshot, as ours is, without page faults.
+#if MI_MALLOC_VERSION >= 212
+  mi_option_set(mi_option_purge_delay, -1);
+#else
   mi_option_disable(mi_option_allow_decommit);
+#endif
   signal(SIGPIPE, SIG_IGN);
   const auto id = static_cast<unsigned>(std::strtoul(argv[1], nullptr, 10));
   const std::vector<std::string> addresses(argv + 3, argv + argc);
