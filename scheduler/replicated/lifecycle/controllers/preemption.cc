@@ -21,6 +21,7 @@
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/request_builder.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
+#include "scheduler/search/memory_limit.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -78,10 +79,11 @@ Nomination PlanNomination(const Editor& editor, std::vector<Preemptor> preemptor
   }
   const auto allowance = [&](GroupTable::GroupId group) { return ComputeAllowance(editor, group); };
   Transaction trial(editor.state().engine().journal);
-  // Earlier victims overlap with their holds, so that room would be made twice.
+  // Earlier victims overlap with their holds, so that room would be made twice. Under a memory
+  // limit they stay booked, because an idle victim frees less memory than it has booked.
   std::set<NodeId> freeing;
   for (const auto& [id, vm] : editor.index().victims_by_operation) {
-    if (!IsOnTime(editor, id)) continue;
+    if (!IsOnTime(editor, id) || HasMemoryLimit(editor.state().engine())) continue;
     const PlacedVmRecord victim = editor.VmWithRecord(vm);
     Claim booking = WithoutQuota(ClaimOf(editor, victim));
     booking.group_count = 0;  // it still counts against its disruption budgets
