@@ -334,12 +334,15 @@ void WatchNomination(Editor& editor, uint64_t id) {
                          : editor.controller_state().queue.Wake(id);
 }
 
-bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& lost) {
+bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& lost,
+                        const std::vector<uint64_t>& overdue) {
   std::vector<const PlacedVmRecord*> guests;
   Nomination nomination;
   {
     std::vector<DecodedVm> specs;
     Transaction trial(editor.state().engine().journal);
+    for (const uint64_t hold : overdue)
+      ReleaseHold(editor.table().hold(hold), editor.state().specs(), trial);
     std::vector<Preemptor> gang;
     RequestBuilder requests(editor, {.move = {PlacementReason::kRecovery}});
     for (const auto& [guest, target] : lost) {
@@ -366,6 +369,7 @@ bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& 
       IdsOf(editor.index().holds_by_operation, id).size() + nomination.holds.size() > kMaxVictims ||
       !CanBook(editor.state(), nomination.holds))
     return false;
+  for (const uint64_t hold : overdue) EndNomination(editor, hold);
   OrderStops(editor, id, nomination);
   return true;
 }

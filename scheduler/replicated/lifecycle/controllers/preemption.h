@@ -34,8 +34,9 @@ void AbandonPreemption(Editor& editor, uint64_t id);
 void WatchNomination(Editor& editor, uint64_t id);
 
 // Nominates nodes for those of the tied VMs that the recovery `id` must start, or else for the
-// first one alone. Returns false if it finds no victims.
-bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& lost);
+// first one alone, in place of the `overdue` holds. Returns false if it finds no victims.
+bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& lost,
+                        const std::vector<uint64_t>& overdue);
 // Evicts the victims on the nominated node that have stopped, and says what is left.
 std::optional<Blocker> AwaitVictims(Editor& editor, uint64_t id, const stored::Hold& nomination);
 

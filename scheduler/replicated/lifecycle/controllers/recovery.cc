@@ -278,7 +278,7 @@ bool Preempt(Editor& editor, uint64_t id, const PlacedVmRecord& guest) {
   for (const Member& each : lost) {
     if (CheckOnlyCopy(editor, each.guest)) return false;
   }
-  return PreemptForRecovery(editor, id, lost);
+  return PreemptForRecovery(editor, id, lost, FindNominations(editor, id, guest));
 }
 
 // Says why the nominations stay: the victims still run, and nothing as good fits.
@@ -309,7 +309,9 @@ std::optional<Blocker> AwaitNominations(Editor& editor, uint64_t id, const Place
                          UsesLastResort(editor, move_group));
   if (!waiting->is_blocked && is_worse)
     move_group = {.blocker = waiting, .misfit = Misfit::kCordoned};
-  WaitForNode(editor, guest, move_group, Preempts::kNo);
+  // A VM that only waits for held room looks for no other victims.
+  waiting->is_blocked &= move_group.blocker && move_group.blocker->is_blocked;
+  WaitForNode(editor, guest, move_group, waiting->is_blocked ? Preempts::kYes : Preempts::kNo);
   return move_group.blocker ? waiting : std::nullopt;
 }
 
@@ -366,8 +368,10 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmReco
   // A VM that preempts has counted toward the rate limit since then.
   const std::vector<uint64_t> holds = FindNominations(editor, id, guest);
   if (std::optional<Blocker> waiting = holds.empty() ? CheckRateLimit(editor, guest)
-                                                     : AwaitNominations(editor, id, guest, holds))
-    return waiting;
+                                                     : AwaitNominations(editor, id, guest, holds)) {
+    const bool is_overdue = waiting->is_blocked && !editor.IsFull();
+    return is_overdue && Preempt(editor, id, guest) ? std::nullopt : waiting;
+  }
   for (const uint64_t hold : holds) EndNomination(editor, hold);
   const uint64_t counted_vm = holds.empty() ? 0 : guest.id();
 
