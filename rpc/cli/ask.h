@@ -55,14 +55,20 @@ void AppendPage(const Page& page, Page& all) {
 template <class Client, class Request>
 auto AskForAll(Client& client, Request request) -> decltype(client.Ask(request)) {
   typename decltype(client.Ask(request))::value_type all;
-  do {
+  while (true) {
     const auto page = client.Ask(request);
     if (!page.ok()) return page.status();
     AppendPage(*page, all);
-    all.set_next_page_token(0);
-    request.set_page_token(page->next_page_token());
-  } while (request.page_token() != 0);
-  return all;
+    if constexpr (requires { all.next_after(); }) {
+      all.clear_next_after();
+      if (page->next_after().empty()) return all;
+      request.set_after(page->next_after());
+    } else {
+      all.clear_next_page_token();
+      if (page->next_page_token() == 0) return all;
+      request.set_page_token(page->next_page_token());
+    }
+  }
 }
 
 // As AskForAll, for listings that continue after the key `last_key(page)`.

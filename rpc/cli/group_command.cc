@@ -213,7 +213,7 @@ absl::Status ListViolations(const GroupFlags& flags, const CommandContext& conte
       return absl::NotFoundError(absl::StrCat("group \"", flags.name, "\" not found"));
   }
   return WithTenantHint(flags,
-                        PrintResponse(context, FindViolations(context, request), PrintViolations));
+                        PrintResponse(context, AskForAll(context, request), PrintViolations));
 }
 
 void AddRuleFlags(CLI::App& command, RuleFlags& rules) {

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "rpc/cli/ask.h"
 #include "rpc/cli/patching.h"
 #include "rpc/cli/text_output.h"
 #include "scheduler/core/tenants.h"
@@ -35,32 +36,19 @@ std::string DescribeViolation(const v1::Violation& violation) {
                       absl::StrJoin(violation.domains(), ", ", append));
 }
 
-absl::StatusOr<v1::ListViolationsResponse> FindViolations(const CommandContext& context,
-                                                          v1::ListViolationsRequest request) {
-  v1::ListViolationsResponse all;
-  do {
-    const auto page = context.Ask(request);
-    if (!page.ok()) return page.status();
-    all.MergeFrom(*page);
-    request.set_after(page->next_after());
-  } while (!request.after().empty());
-  all.clear_next_after();
-  return all;
-}
-
 absl::Status WarnOfViolations(const CommandContext& context, const std::string& tenant,
                               const std::function<absl::Status()>& change) {
   v1::ListViolationsRequest request;
-  auto before = FindViolations(context, request);
+  auto before = AskForAll(context, request);
   if (absl::IsPermissionDenied(before.status())) {
     request.set_tenant(tenant.empty() ? std::string(scheduler::kDefaultTenant) : tenant);
-    before = FindViolations(context, request);
+    before = AskForAll(context, request);
   }
   if (IsUnknownMethod(before.status())) return change();
   if (!before.ok()) return before.status();
   if (absl::Status changed = change(); !changed.ok()) return changed;
 
-  const auto after = FindViolations(context, request);
+  const auto after = AskForAll(context, request);
   if (!after.ok()) {  // the change has succeeded, so this is no error
     PrintWarning(absl::StrCat("cannot check the group rules: ", after.status().message()));
     return absl::OkStatus();

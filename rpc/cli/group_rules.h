@@ -6,7 +6,6 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "rpc/cli/command_context.h"
 #include "rpc/proto/placement.pb.h"
 
@@ -23,10 +22,6 @@ std::string DescribeRule(const v1::GroupRule& rule);
 
 // "group db violates anti-affinity by zone: 2 members in north".
 std::string DescribeViolation(const v1::Violation& violation);
-
-// Returns all pages in one response.
-absl::StatusOr<v1::ListViolationsResponse> FindViolations(const CommandContext& context,
-                                                          v1::ListViolationsRequest request);
 
 // Runs `change`, then warns of every violation that is new or different. A caller that may not see
 // all groups is warned about those of `tenant`. Version 0.1.0 of the server gives no warnings.

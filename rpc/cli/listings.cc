@@ -43,15 +43,7 @@ absl::StatusOr<v1::ListPoolsResponse> ListAllPools(const CommandContext& context
   v1::ListPoolsRequest request;
   request.set_name(name);
   request.set_consistency(consistency);
-  v1::ListPoolsResponse all;
-  do {
-    const auto page = OperationCalls{context}.Ask(request);
-    if (!page.ok()) return page.status();
-    all.MergeFrom(*page);
-    request.set_after(page->next_after());
-  } while (!request.after().empty());
-  all.clear_next_after();
-  return all;
+  return OperationCalls{context}.List(request);
 }
 
 absl::StatusOr<v1::ListTenantsResponse> ListAllTenants(const CommandContext& context,
