@@ -1,7 +1,6 @@
 #include "scheduler/index/node_index.h"
 
 #include <cmath>
-#include <string>
 
 #include "absl/strings/numbers.h"
 #include "absl/types/span.h"

@@ -1,7 +1,6 @@
 #include "scheduler/index/set_cache.h"
 
 #include <algorithm>
-#include <array>
 #include <bit>
 
 #include "absl/strings/str_cat.h"

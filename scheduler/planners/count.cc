@@ -1,7 +1,6 @@
 // Counts how many copies of a VM fit, by placing them and rolling back.
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 #include <vector>
 
