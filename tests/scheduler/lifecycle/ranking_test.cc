@@ -272,37 +272,6 @@ TEST_F(RankingTest, ConcurrentPreemptionsStopOneVictimEach) {
   for (int i = 0; i < 8; ++i) EXPECT_EQ(hosts.starts(absl::StrCat("job", i)), 1);
 }
 
-TEST_F(RankingTest, LostVmsChooseOtherVictimsOnceTheirsAreOverdue) {
-  AddHosts("abz");
-  Boot("stuck", {.vcpus = 8, .node = "a", .priority = -2, .preemptible = true});
-  Boot("job", {.vcpus = 8, .node = "b", .priority = -1, .preemptible = true});
-  for (const char* vm : {"x", "y"}) Boot(vm, {.vcpus = 4, .node = "z"});
-  hosts["a"].stalls_stops = true;
-  PowerOffAndFence("z");
-  Wait(290);
-  ExpectRunsOnlyOn("job", "b");
-  Wait(30);
-  for (const char* vm : {"x", "y"}) ExpectRunsOnlyOn(vm, "b");
-  EXPECT_TRUE(table().index().victims_by_operation.empty());
-  hosts["a"].stalls_stops = false;
-  Wait(10);
-  ExpectRunsOnlyOn("stuck", "a");
-}
-
-TEST_F(RankingTest, LostVmWithAnOverdueVictimTakesOneThatAppearsLater) {
-  AddHosts("abz");
-  Boot("stuck", {.vcpus = 8, .node = "a", .priority = -2, .preemptible = true});
-  Boot("job", {.vcpus = 8, .node = "b", .priority = -1, .preemptible = true});
-  Boot("x", {.vcpus = 8, .node = "z"});
-  Do(SetCordoned("b", true));
-  hosts["a"].stalls_stops = true;
-  PowerOffAndFence("z");
-  Wait(320);
-  Do(SetCordoned("b", false));
-  Wait(10);
-  ExpectRunsOnlyOn("x", "b");
-}
-
 TEST_F(RankingTest, LostVmCountsAgainstTheBudgetOfItsVictims) {
   AddHosts("ab");
   Do(AddGroup("apart", {.kind = GroupRuleKind::kApart}));

@@ -40,12 +40,12 @@ PreemptibleIndex& EnsureIndex(const Editor& editor) {
   return *index;
 }
 
-// The rows on which the preemptors would take measured memory that is held for a higher rank. A
-// victim may be using none of its memory, so they must fit beside the holds before any eviction.
-std::vector<uint64_t> FindHeldMemory(const Editor& editor, absl::Span<const Preemptor> preemptors) {
-  std::vector<uint64_t> rows;
+// Adds the rows on which the preemptors would take measured memory that is held for a higher rank.
+// A victim may be using none of its memory, so they must fit beside the holds before any eviction.
+void ExcludeHeldMemory(const Editor& editor, absl::Span<const Preemptor> preemptors,
+                       std::vector<uint64_t>& rows) {
   const Exclusion* rule = preemptors.empty() ? nullptr : preemptors[0].claim.FindHeldCapacity();
-  if (rule == nullptr) return rows;
+  if (rule == nullptr) return;
   uint64_t mib = 0;
   for (const Preemptor& vm : preemptors) mib += vm.claim.demand.resources.memory_mib;
   const Demand memory = {
@@ -57,24 +57,26 @@ std::vector<uint64_t> FindHeldMemory(const Editor& editor, absl::Span<const Pree
         held.IsNeeded(editor.fleet(), row, memory, rule->rank))
       Exclude(rows, row);
   }
-  return rows;
 }
 
-// Other preemptions count on the victims of this operation until they are overdue.
-bool IsOnTime(const Editor& editor, uint64_t id) {
-  const auto first = editor.index().holds_by_operation.lower_bound({id, 0});
-  return first != editor.index().holds_by_operation.end() && first->first == id &&
-         editor.now() < editor.table().hold(first->second).created() + kStopSeconds;
+// Other preemptions count on a victim until its preemptor's oldest hold on its node is overdue.
+bool IsOnTime(const Editor& editor, const stored::VmRecord& victim) {
+  for (const uint64_t id : IdsOf(editor.index().holds_by_operation, victim.preempted_by())) {
+    const stored::Hold& hold = editor.table().hold(id);
+    if (hold.node() == victim.node()) return editor.now() < hold.created() + kStopSeconds;
+  }
+  return false;
 }
 
-Nomination PlanNomination(const Editor& editor, std::vector<Preemptor> preemptors) {
+Nomination PlanNomination(const Editor& editor, std::vector<Preemptor> preemptors,
+                          std::vector<uint64_t> excluded_rows) {
   PreemptibleIndex& index = EnsureIndex(editor);
   if (index.size() == 0 && editor.index().victims_by_operation.empty()) return {};
-  const std::vector<uint64_t> held_rows = FindHeldMemory(editor, preemptors);
-  std::vector<Exclusion> rules(held_rows.empty() ? 0 : preemptors.size());
+  ExcludeHeldMemory(editor, preemptors, excluded_rows);
+  std::vector<Exclusion> rules(excluded_rows.empty() ? 0 : preemptors.size());
   for (size_t i = 0; i < rules.size(); ++i) {
     rules[i] = {.name = kHeldRoomRule,
-                .rows = &held_rows,
+                .rows = &excluded_rows,
                 .next = std::exchange(preemptors[i].claim.exclusions, &rules[i])};
   }
   const auto allowance = [&](GroupTable::GroupId group) { return ComputeAllowance(editor, group); };
@@ -83,8 +85,8 @@ Nomination PlanNomination(const Editor& editor, std::vector<Preemptor> preemptor
   // limit they stay booked, because an idle victim frees less memory than it has booked.
   std::set<NodeId> freeing;
   for (const auto& [id, vm] : editor.index().victims_by_operation) {
-    if (!IsOnTime(editor, id) || HasMemoryLimit(editor.state().engine())) continue;
     const PlacedVmRecord victim = editor.VmWithRecord(vm);
+    if (!IsOnTime(editor, victim.record) || HasMemoryLimit(editor.state().engine())) continue;
     Claim booking = WithoutQuota(ClaimOf(editor, victim));
     booking.group_count = 0;  // it still counts against its disruption budgets
     trial.Release(booking, victim.vm.holding());
@@ -103,15 +105,22 @@ Nomination PlanNomination(const Editor& editor, std::vector<Preemptor> preemptor
   return nomination;
 }
 
-// A VM stays down on a node of last resort, so any victims elsewhere are better.
-Nomination Nominate(const Editor& editor, std::vector<Preemptor> preemptors) {
-  if (!preemptors.empty() && preemptors[0].claim.last_resort_rows != nullptr) {
+// A VM stays down on a node of last resort, and may on one with an overdue victim, so any victims
+// elsewhere are better.
+Nomination Nominate(const Editor& editor, std::vector<Preemptor> preemptors, bool may_use_stalled) {
+  std::vector<uint64_t> stalled;
+  for (const auto& [id, vm] : editor.index().victims_by_operation) {
+    const stored::VmRecord& victim = editor.table().vm(vm);
+    if (!IsOnTime(editor, victim)) Exclude(stalled, Fleet::RowOf(NodeId{victim.node()}));
+  }
+  if (!preemptors.empty() &&
+      (preemptors[0].claim.last_resort_rows != nullptr || !stalled.empty())) {
     std::vector<Preemptor> on_agents = preemptors;
     for (Preemptor& vm : on_agents) vm.claim.excluded_rows = vm.claim.last_resort_rows;
-    Nomination nomination = PlanNomination(editor, std::move(on_agents));
-    if (!nomination.holds.empty()) return nomination;
+    Nomination nomination = PlanNomination(editor, std::move(on_agents), stalled);
+    if (!nomination.holds.empty() || !may_use_stalled) return nomination;
   }
-  return PlanNomination(editor, std::move(preemptors));
+  return PlanNomination(editor, std::move(preemptors), {});
 }
 
 // The holds come on top of the victims, which could overflow the amounts of a huge node.
@@ -227,7 +236,7 @@ std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submis
   for (const VmToPlace& vm : gang.vms())
     preemptors.push_back(
         {.claim = vm.claim, .priority = request.options().priority(), .node = vm.node});
-  Nomination nomination = Nominate(editor, std::move(preemptors));
+  Nomination nomination = Nominate(editor, std::move(preemptors), /*may_use_stalled=*/true);
   // Or each of many requests would pass the quota alone, and evict VMs for nothing.
   for (stored::Hold& hold : nomination.holds) {
     hold.set_tenant(request.tenant());
@@ -247,8 +256,7 @@ std::optional<Blocker> AwaitVictims(Editor& editor, uint64_t id, const stored::H
   std::optional<Blocker> waiting;
   size_t left = 0;
   for (const PlacedVmRecord& victim : editor.VmsOn(node)) {
-    const uint64_t preemptor = victim.record.preempted_by();
-    if (preemptor != id && !IsOnTime(editor, preemptor)) continue;
+    if (victim.record.preempted_by() != id && !IsOnTime(editor, victim.record)) continue;
     if (IsDown(editor.table(), victim.record) && !editor.IsFull()) {
       Evict(editor, victim);
     } else if (left++ == 0) {
@@ -336,6 +344,9 @@ void WatchNomination(Editor& editor, uint64_t id) {
 
 bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& lost,
                         const std::vector<uint64_t>& overdue) {
+  const size_t others = IdsOf(editor.index().holds_by_operation, id).size() - overdue.size();
+  // Other holds on a node keep its overdue victims from being spared, so victims would pile up.
+  const bool may_use_stalled = overdue.empty() || others == 0;
   std::vector<const PlacedVmRecord*> guests;
   Nomination nomination;
   {
@@ -354,8 +365,10 @@ bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& 
       gang.push_back({.claim = WithoutQuota(requests.Build(trial.arena(), booking, guest)),
                       .priority = guest.record.options().priority()});
     }
-    if (gang.size() > 1 && gang.size() <= kMaxMoveGroupVms) nomination = Nominate(editor, gang);
-    if (nomination.holds.empty()) nomination = Nominate(editor, {gang[0]});
+    if (gang.size() > 1 && gang.size() <= kMaxMoveGroupVms)
+      nomination = Nominate(editor, gang, may_use_stalled);
+    if (nomination.holds.empty() && overdue.size() < 2)
+      nomination = Nominate(editor, {gang[0]}, may_use_stalled);
   }
   for (size_t i = 0; i < nomination.holds.size(); ++i) {
     stored::Hold& hold = nomination.holds[i];
@@ -366,8 +379,7 @@ bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& 
   // Ending all nominations of one operation must fit a decision.
   if (IdsOf(editor.index().victims_by_operation, id).size() + nomination.victims.size() >
           kMaxVictims ||
-      IdsOf(editor.index().holds_by_operation, id).size() + nomination.holds.size() > kMaxVictims ||
-      !CanBook(editor.state(), nomination.holds))
+      others + nomination.holds.size() > kMaxVictims || !CanBook(editor.state(), nomination.holds))
     return false;
   for (const uint64_t hold : overdue) EndNomination(editor, hold);
   OrderStops(editor, id, nomination);

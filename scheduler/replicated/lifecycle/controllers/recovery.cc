@@ -281,9 +281,10 @@ bool Preempt(Editor& editor, uint64_t id, const PlacedVmRecord& guest) {
   return PreemptForRecovery(editor, id, lost, FindNominations(editor, id, guest));
 }
 
-// Says why the nominations stay: the victims still run, and nothing as good fits.
+// Says why the nominations stay: the victims still run, and nothing as good fits. Once they are
+// overdue, the node's other nominations join them, because each hides the room that is free there.
 std::optional<Blocker> AwaitNominations(Editor& editor, uint64_t id, const PlacedVmRecord& guest,
-                                        const std::vector<uint64_t>& nominations) {
+                                        std::vector<uint64_t>& nominations) {
   std::vector<stored::Hold> holds;
   for (const uint64_t hold : nominations) holds.push_back(editor.table().hold(hold));
   // One VM acts for all, so that no other member can take its room.
@@ -301,8 +302,14 @@ std::optional<Blocker> AwaitNominations(Editor& editor, uint64_t id, const Place
     KeepWorst(waiting, AwaitVictims(editor, id, hold));
   }
   if (!waiting) return std::nullopt;
+  for (const uint64_t other : IdsOf(editor.index().holds_by_operation, id)) {
+    if (waiting->is_blocked && editor.table().hold(other).node() == holds[0].node() &&
+        std::ranges::count(nominations, other) == 0)
+      nominations.push_back(other);
+  }
   Transaction trial(editor.state().engine().journal);
-  for (const stored::Hold& hold : holds) ReleaseHold(hold, editor.state().specs(), trial);
+  for (const uint64_t hold : nominations)
+    ReleaseHold(editor.table().hold(hold), editor.state().specs(), trial);
   MoveGroup move_group = PlanRecovery(editor, guest);
   const bool is_worse = (!move_group.blocker && move_group.members.size() < holds.size()) ||
                         (HasAgent(editor.table().node(NodeId{holds[0].node()})) &&
@@ -366,7 +373,7 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmReco
     return blocker;
   if (std::optional<Blocker> waiting = YieldToRunningVms(editor, id, guest)) return waiting;
   // A VM that preempts has counted toward the rate limit since then.
-  const std::vector<uint64_t> holds = FindNominations(editor, id, guest);
+  std::vector<uint64_t> holds = FindNominations(editor, id, guest);
   if (std::optional<Blocker> waiting = holds.empty() ? CheckRateLimit(editor, guest)
                                                      : AwaitNominations(editor, id, guest, holds)) {
     const bool is_overdue = waiting->is_blocked && !editor.IsFull();
