@@ -25,6 +25,7 @@ constexpr absl::Duration kPause = absl::Milliseconds(100);
 constexpr absl::Duration kTransferPatience = absl::Seconds(10);
 constexpr absl::StatusCode kNothingMeansDone = absl::StatusCode::kOk;
 
+using Stub = v1::Membership::Stub;
 enum class CallKind { kRead, kWrite };
 
 grpc::Status AwaitConnection(const Endpoints::Endpoint& endpoint, absl::Duration timeout) {
@@ -74,6 +75,15 @@ absl::Status AskLeader(Endpoints& endpoints, absl::Duration timeout, const Ask& 
   }
 }
 
+template <class Request, class Response>
+auto BindWrite(grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&, Response*),
+               const Request& request) {
+  return [method, request](Stub& stub, grpc::ClientContext* context) {
+    Response response;
+    return (stub.*method)(context, request, &response);
+  };
+}
+
 }  // namespace
 
 MembershipClient::MembershipClient(std::vector<std::string> endpoints, absl::Duration timeout,
@@ -87,7 +97,7 @@ absl::StatusOr<v1::ListMembersResponse> MembershipClient::List() {
   v1::ListMembersResponse response;
   const absl::Status listed = AskLeader(
       *endpoints_, timeout_,
-      [&response](v1::Membership::Stub& stub, grpc::ClientContext* context) {
+      [&response](Stub& stub, grpc::ClientContext* context) {
         response.Clear();
         return stub.ListMembers(context, v1::ListMembersRequest(), &response);
       },
@@ -101,37 +111,22 @@ absl::Status MembershipClient::Add(uint64_t id, const std::string& address) {
   v1::AddMemberRequest request;
   request.set_replica_id(id);
   request.set_address(UsualForm(address));
-  return AskLeader(
-      *endpoints_, timeout_,
-      [&request](v1::Membership::Stub& stub, grpc::ClientContext* context) {
-        v1::ChangeMembersResponse response;
-        return stub.AddMember(context, request, &response);
-      },
-      absl::StatusCode::kAlreadyExists);
+  return AskLeader(*endpoints_, timeout_, BindWrite(&Stub::AddMember, request),
+                   absl::StatusCode::kAlreadyExists);
 }
 
 absl::Status MembershipClient::Promote(uint64_t id) {
   v1::PromoteMemberRequest request;
   request.set_replica_id(id);
-  return AskLeader(
-      *endpoints_, timeout_,
-      [&request](v1::Membership::Stub& stub, grpc::ClientContext* context) {
-        v1::ChangeMembersResponse response;
-        return stub.PromoteMember(context, request, &response);
-      },
-      absl::StatusCode::kAlreadyExists);
+  return AskLeader(*endpoints_, timeout_, BindWrite(&Stub::PromoteMember, request),
+                   absl::StatusCode::kAlreadyExists);
 }
 
 absl::Status MembershipClient::Remove(uint64_t id) {
   v1::RemoveMemberRequest request;
   request.set_replica_id(id);
-  return AskLeader(
-      *endpoints_, timeout_,
-      [&request](v1::Membership::Stub& stub, grpc::ClientContext* context) {
-        v1::ChangeMembersResponse response;
-        return stub.RemoveMember(context, request, &response);
-      },
-      absl::StatusCode::kNotFound);
+  return AskLeader(*endpoints_, timeout_, BindWrite(&Stub::RemoveMember, request),
+                   absl::StatusCode::kNotFound);
 }
 
 absl::StatusOr<uint64_t> MembershipClient::Transfer(uint64_t to) {
@@ -141,12 +136,7 @@ absl::StatusOr<uint64_t> MembershipClient::Transfer(uint64_t to) {
   v1::TransferLeadershipRequest request;
   request.set_replica_id(to);
   const absl::Status asked = AskLeader(
-      *endpoints_, timeout_,
-      [&request](v1::Membership::Stub& stub, grpc::ClientContext* context) {
-        v1::TransferLeadershipResponse response;
-        return stub.TransferLeadership(context, request, &response);
-      },
-      kNothingMeansDone);
+      *endpoints_, timeout_, BindWrite(&Stub::TransferLeadership, request), kNothingMeansDone);
   if (!asked.ok()) return asked;
   const SteadyTime give_up_at = After(std::min(timeout_, kTransferPatience));
   while (TimeUntil(give_up_at) > absl::ZeroDuration()) {
