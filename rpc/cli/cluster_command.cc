@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <iostream>
 #include <string>
-#include <vector>
 
 #include "rpc/cli/cluster/cluster_survey.h"
 #include "rpc/cli/cluster_health.h"

@@ -6,7 +6,6 @@
 #include <cstdio>
 #include <iostream>
 #include <string>
-#include <vector>
 
 #include "absl/synchronization/mutex.h"
 #include "rpc/cli/help_format.h"

@@ -21,7 +21,6 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/cluster/problems_command.h"
 #include "rpc/cli/commands.h"
-#include "rpc/cli/json.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/progress.h"
 #include "rpc/cli/text_output.h"

@@ -2,7 +2,6 @@
 #include <memory>
 
 #include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"

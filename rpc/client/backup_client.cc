@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <memory>
 
-#include "absl/strings/str_cat.h"
 #include "raft/core/checksum.h"
 #include "rpc/client/handshake_probe.h"
 #include "rpc/client/steady_timer.h"

@@ -3,7 +3,6 @@
 #include <glog/logging.h>
 
 #include <chrono>
-#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "rpc/cli/ask.h"
 #include "rpc/cli/node/node_show.h"
 #include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/placement_words.h"
