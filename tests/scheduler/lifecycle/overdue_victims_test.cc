@@ -78,15 +78,29 @@ TEST_F(OverdueVictimsTest, RecoveryAndRequestPreferAnotherNode) {
   ExpectRunsOnlyOn("db", "b");
 }
 
-TEST_F(OverdueVictimsTest, SingleLostVmTriesAnotherVictimOnTheOnlyNode) {
-  BootJobs("a", 8);
-  Do(SetCordoned("b", true));
-  LoseVms(1, 1);
+// Where every stop is slow, a VM that kept changing its victims would never start.
+TEST_F(OverdueVictimsTest, LostVmChangesItsVictimsOnlyOnce) {
+  BootJobs("a", 2);
+  BootJobs("b", 2);
+  hosts["b"].stalls_stops = true;
+  LoseVms(1, 4);
+  Wait(320);
+  const auto holds = table().index().holds_by_operation;
+  Wait(1000);
+  EXPECT_EQ(table().index().holds_by_operation, holds);
+  hosts["b"].stalls_stops = false;
   Wait(10);
-  const auto stuck = table().index().victims_by_operation;
-  Wait(310);
-  EXPECT_NE(table().index().victims_by_operation, stuck);
-  StopOneVictim();
+  ExpectRunsOnlyOn("lost0", "b");
+}
+
+TEST_F(OverdueVictimsTest, LostVmDoesNotChangeToANodeWithoutAnAgent) {
+  AddNodes("n");
+  BootJobs("a", 1);
+  BootJobs("n", 1);
+  Do(SetCordoned("b", true));
+  LoseVms(1, 8);
+  Wait(320);
+  hosts["a"].stalls_stops = false;
   Wait(10);
   ExpectRunsOnlyOn("lost0", "a");
 }

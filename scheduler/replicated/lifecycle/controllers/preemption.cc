@@ -344,9 +344,6 @@ void WatchNomination(Editor& editor, uint64_t id) {
 
 bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& lost,
                         const std::vector<uint64_t>& overdue) {
-  const size_t others = IdsOf(editor.index().holds_by_operation, id).size() - overdue.size();
-  // Other holds on a node keep its overdue victims from being spared, so victims would pile up.
-  const bool may_use_stalled = overdue.empty() || others == 0;
   std::vector<const PlacedVmRecord*> guests;
   Nomination nomination;
   {
@@ -366,12 +363,13 @@ bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& 
                       .priority = guest.record.options().priority()});
     }
     if (gang.size() > 1 && gang.size() <= kMaxMoveGroupVms)
-      nomination = Nominate(editor, gang, may_use_stalled);
+      nomination = Nominate(editor, gang, /*may_use_stalled=*/overdue.empty());
     if (nomination.holds.empty() && overdue.size() < 2)
-      nomination = Nominate(editor, {gang[0]}, may_use_stalled);
+      nomination = Nominate(editor, {gang[0]}, /*may_use_stalled=*/overdue.empty());
   }
   for (size_t i = 0; i < nomination.holds.size(); ++i) {
     stored::Hold& hold = nomination.holds[i];
+    if (!overdue.empty() && !HasAgent(editor.table().node(NodeId{hold.node()}))) return false;
     hold.set_vm(guests[i]->id());
     hold.set_tenant(guests[i]->record.tenant());
     hold.set_name(guests[i]->record.name());
@@ -379,7 +377,8 @@ bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& 
   // Ending all nominations of one operation must fit a decision.
   if (IdsOf(editor.index().victims_by_operation, id).size() + nomination.victims.size() >
           kMaxVictims ||
-      others + nomination.holds.size() > kMaxVictims || !CanBook(editor.state(), nomination.holds))
+      IdsOf(editor.index().holds_by_operation, id).size() + nomination.holds.size() > kMaxVictims ||
+      !CanBook(editor.state(), nomination.holds))
     return false;
   for (const uint64_t hold : overdue) EndNomination(editor, hold);
   OrderStops(editor, id, nomination);

@@ -376,8 +376,10 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmReco
   std::vector<uint64_t> holds = FindNominations(editor, id, guest);
   if (std::optional<Blocker> waiting = holds.empty() ? CheckRateLimit(editor, guest)
                                                      : AwaitNominations(editor, id, guest, holds)) {
-    const bool is_overdue = waiting->is_blocked && !editor.IsFull();
-    return is_overdue && Preempt(editor, id, guest) ? std::nullopt : waiting;
+    bool& changed = editor.controller_state().evacuations[id].vms.at(guest.id()).changed_victims;
+    if (changed || !waiting->is_blocked || editor.IsFull()) return waiting;
+    changed = Preempt(editor, id, guest);
+    return changed ? std::nullopt : waiting;
   }
   for (const uint64_t hold : holds) EndNomination(editor, hold);
   const uint64_t counted_vm = holds.empty() ? 0 : guest.id();

@@ -58,6 +58,7 @@ struct Evacuation {
     std::string tenant{};
     std::string name{};
     std::optional<Blocker> blocker{};
+    bool changed_victims = false;  // only once, or it would never start where all stops are slow
   };
   std::map<uint64_t, Vm> vms{};
   std::optional<std::set<uint64_t>> changed{};  // VMs of the node, since they were last listed
