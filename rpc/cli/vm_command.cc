@@ -2,8 +2,8 @@
 #include <memory>
 
 #include "absl/status/status.h"
+#include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/placement_words.h"

@@ -8,7 +8,6 @@
 #include "absl/status/statusor.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/operation/operation_text.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/vm/vm_show.h"
