@@ -918,8 +918,8 @@ OPERATIONS_MUTANTS = [
         "kU32PreemptsIntoHeldMemory",
         "a victim's whole booking counts as free memory beside a hold",
         "lifecycle/controllers:preemption.cc",
-        "if (rule == nullptr) return rows;",
-        "if (BUG || rule == nullptr) return rows;",
+        "if (rule == nullptr) return;",
+        "if (BUG || rule == nullptr) return;",
         test = _MEMORY,
     ),
     _mutant(
