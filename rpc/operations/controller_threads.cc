@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <chrono>
 #include <string>
-#include <utility>
 
 #include "absl/time/clock.h"
 #include "raft/runtime/blocking_calls.h"

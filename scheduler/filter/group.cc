@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <optional>
 
-#include "absl/types/span.h"
 #include "scheduler/filter/filters.h"
 #include "scheduler/index/set_kernels.h"
 #include "scheduler/state/groups.h"

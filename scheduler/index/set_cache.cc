@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bit>
 
-#include "absl/strings/str_cat.h"
 #include "memory_optimization/byte_writer.h"
 #include "scheduler/index/set_kernels.h"
 

@@ -5,7 +5,6 @@
 #include <bit>
 #include <cstddef>
 #include <limits>
-#include <utility>
 
 #include "absl/container/inlined_vector.h"
 #include "absl/types/span.h"

@@ -1,7 +1,6 @@
 #include "scheduler/replicated/leader/sandbox.h"
 
 #include <algorithm>
-#include <cstddef>
 #include <deque>
 #include <list>
 #include <map>
