@@ -93,6 +93,32 @@ TEST_F(OverdueVictimsTest, LostVmChangesItsVictimsOnlyOnce) {
   ExpectRunsOnlyOn("lost0", "b");
 }
 
+TEST_F(OverdueVictimsTest, RequestWaitsLongerForLaterVictims) {
+  BootJobs("a", 1);
+  BootJobs("b", 1);
+  Do(SetCordoned("z", true));
+  hosts["b"].stalls_stops = true;
+  Do(Submit("db", {.vcpus = 8, .preempt = true}));
+  Wait(650);
+  const auto holds = table().index().holds_by_operation;
+  Wait(500);
+  EXPECT_EQ(table().index().holds_by_operation, holds);
+  hosts["b"].stalls_stops = false;
+  Wait(100);
+  ExpectRunsOnlyOn("db", "b");
+}
+
+TEST_F(OverdueVictimsTest, LostVmLeavesTheNodeOfADeletedVictim) {
+  BootJobs("a", 2);
+  BootJobs("b", 2);
+  LoseVms(1, 4);
+  Wait(10);
+  ASSERT_EQ(table().index().victims_by_operation.size(), 1U);
+  Do(Delete(table().vm(table().index().victims_by_operation.begin()->second).name()));
+  Wait(310);
+  ExpectRunsOnlyOn("lost0", "b");
+}
+
 TEST_F(OverdueVictimsTest, LostVmDoesNotChangeToANodeWithoutAnAgent) {
   AddNodes("n");
   BootJobs("a", 1);

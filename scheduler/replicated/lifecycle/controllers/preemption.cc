@@ -105,20 +105,34 @@ Nomination PlanNomination(const Editor& editor, std::vector<Preemptor> preemptor
   return nomination;
 }
 
+// A deleted victim keeps its capacity until its guest has stopped.
+const stored::Hold* FindStoppingGuest(const Editor& editor, NodeId node) {
+  for (const uint64_t id : IdsOf(editor.index().holds_by_node, node)) {
+    const stored::Hold& hold = editor.table().hold(id);
+    if (hold.kind() == stored::Hold::TERMINATING && IsBooked(hold)) return &hold;
+  }
+  return nullptr;
+}
+
 // A VM stays down on a node of last resort, and may on one with an overdue victim, so any victims
-// elsewhere are better.
-Nomination Nominate(const Editor& editor, std::vector<Preemptor> preemptors, bool may_use_stalled) {
+// elsewhere are better. A nomination that replaces the `overdue` holds uses no such node.
+Nomination Nominate(const Editor& editor, std::vector<Preemptor> preemptors,
+                    absl::Span<const uint64_t> overdue) {
   std::vector<uint64_t> stalled;
   for (const auto& [id, vm] : editor.index().victims_by_operation) {
     const stored::VmRecord& victim = editor.table().vm(vm);
     if (!IsOnTime(editor, victim)) Exclude(stalled, Fleet::RowOf(NodeId{victim.node()}));
+  }
+  for (const uint64_t hold : overdue) {
+    const NodeId node{editor.table().hold(hold).node()};
+    if (FindStoppingGuest(editor, node) != nullptr) Exclude(stalled, Fleet::RowOf(node));
   }
   if (!preemptors.empty() &&
       (preemptors[0].claim.last_resort_rows != nullptr || !stalled.empty())) {
     std::vector<Preemptor> on_agents = preemptors;
     for (Preemptor& vm : on_agents) vm.claim.excluded_rows = vm.claim.last_resort_rows;
     Nomination nomination = PlanNomination(editor, std::move(on_agents), stalled);
-    if (!nomination.holds.empty() || !may_use_stalled) return nomination;
+    if (!nomination.holds.empty() || !overdue.empty()) return nomination;
   }
   return PlanNomination(editor, std::move(preemptors), {});
 }
@@ -185,13 +199,11 @@ void Evict(Editor& editor, const PlacedVmRecord& victim) {
   Enqueue(editor, request);
 }
 
-// A deleted victim keeps its capacity until its guest has stopped.
-const stored::Hold* FindStoppingGuest(const Editor& editor, NodeId node) {
-  for (const uint64_t id : IdsOf(editor.index().holds_by_node, node)) {
-    const stored::Hold& hold = editor.table().hold(id);
-    if (hold.kind() == stored::Hold::TERMINATING && IsBooked(hold)) return &hold;
-  }
-  return nullptr;
+// A request gives its victims as long as it had waited before, up to an hour. At a fixed interval,
+// it would never start where all stops are slow.
+uint64_t ReplacementTimeOf(const Editor& editor, const stored::Hold& hold) {
+  const uint64_t waited = hold.created() - editor.table().operation(hold.operation()).created();
+  return hold.created() + std::clamp<uint64_t>(waited, kStopSeconds, 3600);
 }
 
 enum class LastResorts : uint8_t { kAllowed, kExcluded };
@@ -236,7 +248,7 @@ std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submis
   for (const VmToPlace& vm : gang.vms())
     preemptors.push_back(
         {.claim = vm.claim, .priority = request.options().priority(), .node = vm.node});
-  Nomination nomination = Nominate(editor, std::move(preemptors), /*may_use_stalled=*/true);
+  Nomination nomination = Nominate(editor, std::move(preemptors), /*overdue=*/{});
   // Or each of many requests would pass the quota alone, and evict VMs for nothing.
   for (stored::Hold& hold : nomination.holds) {
     hold.set_tenant(request.tenant());
@@ -302,7 +314,7 @@ void AdvancePreemption(Editor& editor, uint64_t id) {
   if (editor.IsFull()) return;
   if (waiting) {
     Alternative other = FindAlternative(
-        editor, id, /*may_change_victims=*/waiting->is_blocked,
+        editor, id, waiting->is_blocked && editor.now() >= ReplacementTimeOf(editor, holds[0]),
         waiting->is_blocked || has_last_resort ? LastResorts::kAllowed : LastResorts::kExcluded);
     if (!other.fits && !other.nomination) {
       editor.controller_state().queue.Sleep(id, WakeOn::kAnyChange, {}, editor.state().ledger());
@@ -337,9 +349,9 @@ void AbandonPreemption(Editor& editor, uint64_t id) {
 void WatchNomination(Editor& editor, uint64_t id) {
   const std::vector<uint64_t> holds = IdsOf(editor.index().holds_by_operation, id);
   if (holds.empty()) return;
-  const uint64_t overdue = editor.table().hold(holds[0]).created() + kStopSeconds;
-  overdue > editor.now() ? editor.agenda().WaitUntil(overdue)
-                         : editor.controller_state().queue.Wake(id);
+  const stored::Hold& hold = editor.table().hold(holds[0]);
+  for (const uint64_t due : {hold.created() + kStopSeconds, ReplacementTimeOf(editor, hold)})
+    due > editor.now() ? editor.agenda().WaitUntil(due) : editor.controller_state().queue.Wake(id);
 }
 
 bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& lost,
@@ -363,9 +375,9 @@ bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& 
                       .priority = guest.record.options().priority()});
     }
     if (gang.size() > 1 && gang.size() <= kMaxMoveGroupVms)
-      nomination = Nominate(editor, gang, /*may_use_stalled=*/overdue.empty());
+      nomination = Nominate(editor, gang, overdue);
     if (nomination.holds.empty() && overdue.size() < 2)
-      nomination = Nominate(editor, {gang[0]}, /*may_use_stalled=*/overdue.empty());
+      nomination = Nominate(editor, {gang[0]}, overdue);
   }
   for (size_t i = 0; i < nomination.holds.size(); ++i) {
     stored::Hold& hold = nomination.holds[i];
