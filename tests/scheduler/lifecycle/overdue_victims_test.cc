@@ -119,6 +119,27 @@ TEST_F(OverdueVictimsTest, LostVmLeavesTheNodeOfADeletedVictim) {
   ExpectRunsOnlyOn("lost0", "b");
 }
 
+TEST_F(OverdueVictimsTest, RequestLeavesTheNodeOfADeletedVictim) {
+  for (const char* node : {"a", "b", "z"}) BootJobs(node, 2);
+  Do(SetCordoned("z", true));
+  Do(Submit("db", {.vcpus = 4, .preempt = true}));
+  Wait(10);
+  ASSERT_EQ(table().index().victims_by_operation.size(), 1U);
+  Do(Delete(table().vm(table().index().victims_by_operation.begin()->second).name()));
+  Wait(310);
+  ExpectRunsOnlyOn("db", "b");
+}
+
+TEST_F(OverdueVictimsTest, RequestTriesEveryHostBeforeItReturnsToOne) {
+  BootJobs("a", 2);
+  BootJobs("b", 2);
+  Boot("job", {.vcpus = 8, .node = "z", .preemptible = true});
+  hosts["b"].stalls_stops = true;
+  Do(Submit("db", {.vcpus = 4, .priority = 1, .preempt = true}));
+  Wait(650);
+  ExpectRunsOnlyOn("db", "z");
+}
+
 TEST_F(OverdueVictimsTest, LostVmDoesNotChangeToANodeWithoutAnAgent) {
   AddNodes("n");
   BootJobs("a", 1);

@@ -115,10 +115,11 @@ const stored::Hold* FindStoppingGuest(const Editor& editor, NodeId node) {
 }
 
 // A VM stays down on a node of last resort, and may on one with an overdue victim, so any victims
-// elsewhere are better. A nomination that replaces the `overdue` holds uses no such node.
+// elsewhere are better. With `overdue` holds to replace or known `stalled` rows, it uses no such
+// node.
 Nomination Nominate(const Editor& editor, std::vector<Preemptor> preemptors,
-                    absl::Span<const uint64_t> overdue) {
-  std::vector<uint64_t> stalled;
+                    absl::Span<const uint64_t> overdue, std::vector<uint64_t> stalled = {}) {
+  const bool is_replacement = !overdue.empty() || !stalled.empty();
   for (const auto& [id, vm] : editor.index().victims_by_operation) {
     const stored::VmRecord& victim = editor.table().vm(vm);
     if (!IsOnTime(editor, victim)) Exclude(stalled, Fleet::RowOf(NodeId{victim.node()}));
@@ -132,7 +133,7 @@ Nomination Nominate(const Editor& editor, std::vector<Preemptor> preemptors,
     std::vector<Preemptor> on_agents = preemptors;
     for (Preemptor& vm : on_agents) vm.claim.excluded_rows = vm.claim.last_resort_rows;
     Nomination nomination = PlanNomination(editor, std::move(on_agents), stalled);
-    if (!nomination.holds.empty() || !overdue.empty()) return nomination;
+    if (!nomination.holds.empty() || is_replacement) return nomination;
   }
   return PlanNomination(editor, std::move(preemptors), {});
 }
@@ -230,12 +231,18 @@ Alternative FindAlternative(const Editor& editor, uint64_t id, bool may_change_v
   for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id))
     ReleaseHold(editor.table().hold(hold), editor.state().specs(), trial);
   if (FitsWithoutVictims(editor, request, PurposeOf(request), last_resorts)) return {.fits = true};
-  return {.nomination = may_change_victims ? FindVictims(editor, request) : std::nullopt};
+  if (!may_change_victims) return {};
+  std::vector<uint64_t>& stalled = editor.controller_state().stalled_rows[id];
+  if (auto untried = FindVictims(editor, request, stalled))
+    return {.nomination = std::move(untried)};
+  stalled.clear();  // every host has had its turn
+  return {.nomination = FindVictims(editor, request)};
 }
 
 }  // namespace
 
-std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submission& request) {
+std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submission& request,
+                                      const std::vector<uint64_t>& stalled_rows) {
   // No VM is stopped for a shortage that may pass.
   if (editor.controller_state().held_room.Outranks(RankOf(Tier::kQueue)) &&
       FitsWithoutVictims(editor, request,
@@ -248,7 +255,7 @@ std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submis
   for (const VmToPlace& vm : gang.vms())
     preemptors.push_back(
         {.claim = vm.claim, .priority = request.options().priority(), .node = vm.node});
-  Nomination nomination = Nominate(editor, std::move(preemptors), /*overdue=*/{});
+  Nomination nomination = Nominate(editor, std::move(preemptors), /*overdue=*/{}, stalled_rows);
   // Or each of many requests would pass the quota alone, and evict VMs for nothing.
   for (stored::Hold& hold : nomination.holds) {
     hold.set_tenant(request.tenant());
@@ -309,7 +316,10 @@ void AdvancePreemption(Editor& editor, uint64_t id) {
   }
   std::optional<Blocker> waiting;
   for (const stored::Hold& hold : holds) {
-    if (is_usable) KeepWorst(waiting, AwaitVictims(editor, id, hold));
+    const auto blocker = is_usable ? AwaitVictims(editor, id, hold) : std::nullopt;
+    if (blocker && blocker->is_blocked)
+      Exclude(editor.controller_state().stalled_rows[id], Fleet::RowOf(NodeId{hold.node()}));
+    KeepWorst(waiting, blocker);
   }
   if (editor.IsFull()) return;
   if (waiting) {

@@ -20,8 +20,9 @@ struct Nomination {
   std::vector<stored::Hold> holds{};  // one per VM of the request
 };
 
-// Changes nothing.
-std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submission& request);
+// Changes nothing, and uses no node in the bitmap `stalled_rows`.
+std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submission& request,
+                                      const std::vector<uint64_t>& stalled_rows = {});
 
 // `id` is a pending request.
 void StartPreemption(Editor& editor, uint64_t id, Nomination nomination);

@@ -234,7 +234,10 @@ void ControllerState::OnRecordChange(const stored::Record& before, const stored:
       return;
     case RecordKind::kSubmission:
       for (const std::string& group : before.submission().groups()) OnGroupChange(group);
-      if (!after.has_submission()) queue.Remove(id);
+      if (!after.has_submission()) {
+        queue.Remove(id);
+        stalled_rows.erase(id);
+      }
       if (before.submission().vm() != 0) OnPoolRelease();
       return;
     case RecordKind::kPolicy:
@@ -355,6 +358,7 @@ uint64_t ControllerState::SuspendedUntil(const Task& task) const {
 void ControllerState::InheritFrom(ControllerState& outdated) {
   suspensions_.swap(outdated.suspensions_);
   expected_agents_.swap(outdated.expected_agents_);
+  stalled_rows.swap(outdated.stalled_rows);
 }
 
 }  // namespace blixard::scheduler::lifecycle

@@ -141,6 +141,7 @@ class ControllerState {
   HeldRoom held_room;
   std::optional<std::vector<uint64_t>> unmaintained_rows;  // see FindUnmaintainedRows
   std::map<uint64_t, Evacuation> evacuations;              // by operation
+  std::map<uint64_t, std::vector<uint64_t>> stalled_rows;  // by request: had overdue victims
   raft::Term term;                                         // in which leases count
   std::set<uint64_t> only_operations;                      // in a dry run, which advances no others
   // For ReservationLoan. An enclosing transaction may still roll these back after the loan is gone.
