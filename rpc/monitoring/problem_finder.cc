@@ -74,6 +74,13 @@ std::string DescribeExcess(const scheduler::Fleet& fleet, size_t row) {
   return absl::StrJoin(excess, ", ");
 }
 
+// A preemptor is booked on top of its victims until they have stopped.
+bool IsNominated(const scheduler::LifecycleTable& table, scheduler::NodeId node) {
+  return std::ranges::any_of(scheduler::IdsOf(table.index().holds_by_node, node), [&](uint64_t id) {
+    return table.hold(id).kind() == scheduler::stored::Hold::NOMINATION;
+  });
+}
+
 class ProblemScan {
  public:
   explicit ProblemScan(ProblemList& list) : list_(list) {}
@@ -152,7 +159,8 @@ class ProblemScan {
       if (!room.is_node()) continue;
       if (state.lifecycle().Has(scheduler::RecordKind::kNode, static_cast<uint64_t>(node)))
         CheckState(state, node, fleet.name(node));
-      if (const std::string excess = DescribeExcess(fleet, position_); !excess.empty())
+      const std::string excess = DescribeExcess(fleet, position_);
+      if (!excess.empty() && !IsNominated(state.lifecycle(), node))
         list_.Add(Problem::OVERFULL_NODE, fleet.name(node), "by " + excess);
     }
     return position_ >= fleet.rows();

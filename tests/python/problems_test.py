@@ -83,6 +83,15 @@ class ProblemsTest(ClusterTest):
         self.ctl("vm delete big")
         self.expect_none()
 
+    def test_preemption_does_not_make_a_node_overfull(self):
+        eventually(lambda: self.client.get_feature_level() >= 6)
+        self.ctl("vm create job --vcpu 4 --memory 4 --require zone=x --priority=-1 --preemptible")
+        self.ctl("vm create db --vcpu 4 --memory 4 --require zone=x --preempt")
+        self.ctl("vm get job", "stopping")
+        self.ctl("vm import -", stdin="name,node,vcpu,memory\nbig,b,5,1\n")
+        self.expect("OVERFULL_NODE", "b: by 1 vCPU")
+        self.assertNotIn("a: by", self.ctl("cluster problems", code=1))
+
     def test_overfull_extended_resource(self):
         self.ctl("node set a --resource fpga=2")
         self.ctl("vm create v --vcpu 1 --memory 1 --resource fpga=2")
