@@ -49,6 +49,7 @@ TABLES = {
     "agents": [
         Row("Memory of all replicas, per agent", "10000 agents, memory of all replicas per agent"),
         Row("Until all are heard after the leader's loss", "10000 agents, until all are heard after a leader's loss"),
+        Row("After a follower's loss", "10000 agents, until all are heard after a follower's loss"),
     ],
     "kubernetes": [
         Row("Placements", "placements, Blixard", KUBERNETES),
@@ -60,6 +61,7 @@ TABLES = {
         Row("With an uncached custom score", "remove + place, custom_score"),
         Row("By measured load", "remove + place by measured load, 100000 nodes"),
         Row("State per node, without its name", "a node in the applied state, excluding its name"),
+        Row("The leader's plan per node, without its name", "a node in a leader's plan, excluding its name"),
         Row("State per VM, without its name", "a VM, excluding its name"),
     ],
     "quality": [
@@ -91,6 +93,8 @@ TABLES = {
     ],
     "memory": [
         POOL,
+        Row("With the release on another thread", "pool acquire, release on another thread",
+            Measured("mimalloc 2.0", "mimalloc")),
         Row("String pool hit", "string pool hit, 1000 names of 9 to 16 bytes",
             Measured("Abseil 20220623", "absl::flat_hash_set, no lock")),
         Row("`FlatMap` insertion", "FlatMap build, per element, numbers",
