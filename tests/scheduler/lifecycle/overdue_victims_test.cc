@@ -140,6 +140,37 @@ TEST_F(OverdueVictimsTest, RequestTriesEveryHostBeforeItReturnsToOne) {
   ExpectRunsOnlyOn("db", "z");
 }
 
+TEST_F(OverdueVictimsTest, RequestReturnsToAHostRatherThanTryANodeWithoutAnAgent) {
+  AddNodes("n");
+  BootJobs("a", 1);
+  BootJobs("b", 1);
+  Boot("job", {.vcpus = 8, .node = "n", .preemptible = true});
+  Do(SetCordoned("z", true));
+  hosts["b"].stalls_stops = true;
+  Do(Submit("db", {.vcpus = 8, .priority = 1, .preempt = true}));
+  Wait(650);
+  hosts["a"].stalls_stops = false;
+  Wait(10);
+  ExpectRunsOnlyOn("db", "a");
+}
+
+TEST_F(OverdueVictimsTest, GangKeepsTheHostWhoseVictimStoppedLate) {
+  AddHosts("c");
+  for (const char* node : {"a", "b", "c", "z"}) {
+    BootJobs(node, 1);
+    Do(SetCordoned(node, true));
+  }
+  hosts["b"].stalls_stops = true;
+  Do(SubmitGang({"x", "y"}, {.vcpus = 8, .wait = true, .preempt = true}));
+  Wait(600);
+  for (const char* node : {"a", "b"}) Do(SetCordoned(node, false));
+  Wait(400);
+  hosts["b"].stalls_stops = false;
+  for (const char* node : {"c", "z"}) Do(SetCordoned(node, false));
+  Wait(250);
+  EXPECT_TRUE(NodeOf("x") == "b" || NodeOf("y") == "b");
+}
+
 TEST_F(OverdueVictimsTest, LostVmDoesNotChangeToANodeWithoutAnAgent) {
   AddNodes("n");
   BootJobs("a", 1);

@@ -146,6 +146,13 @@ bool CanBook(PlannedState& state, absl::Span<const stored::Hold> holds) {
   });
 }
 
+// Without an agent, a victim stops only when its owner acts.
+bool HasAgents(const Editor& editor, const Nomination& nomination) {
+  return std::ranges::all_of(nomination.holds, [&](const stored::Hold& hold) {
+    return HasAgent(editor.table().node(NodeId{hold.node()}));
+  });
+}
+
 void OrderStops(Editor& editor, uint64_t id, Nomination& nomination) {
   for (stored::Hold& hold : nomination.holds) {
     hold.set_operation(id);
@@ -233,8 +240,8 @@ Alternative FindAlternative(const Editor& editor, uint64_t id, bool may_change_v
   if (FitsWithoutVictims(editor, request, PurposeOf(request), last_resorts)) return {.fits = true};
   if (!may_change_victims) return {};
   std::vector<uint64_t>& stalled = editor.controller_state().stalled_rows[id];
-  if (auto untried = FindVictims(editor, request, stalled))
-    return {.nomination = std::move(untried)};
+  std::optional<Nomination> untried = FindVictims(editor, request, stalled);
+  if (untried && HasAgents(editor, *untried)) return {.nomination = std::move(untried)};
   stalled.clear();  // every host has had its turn
   return {.nomination = FindVictims(editor, request)};
 }
@@ -317,7 +324,7 @@ void AdvancePreemption(Editor& editor, uint64_t id) {
   std::optional<Blocker> waiting;
   for (const stored::Hold& hold : holds) {
     const auto blocker = is_usable ? AwaitVictims(editor, id, hold) : std::nullopt;
-    if (blocker && blocker->is_blocked)
+    if (blocker && blocker->is_blocked && editor.now() >= ReplacementTimeOf(editor, hold))
       Exclude(editor.controller_state().stalled_rows[id], Fleet::RowOf(NodeId{hold.node()}));
     KeepWorst(waiting, blocker);
   }
@@ -389,9 +396,9 @@ bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& 
     if (nomination.holds.empty() && overdue.size() < 2)
       nomination = Nominate(editor, {gang[0]}, overdue);
   }
+  if (!overdue.empty() && !HasAgents(editor, nomination)) return false;
   for (size_t i = 0; i < nomination.holds.size(); ++i) {
     stored::Hold& hold = nomination.holds[i];
-    if (!overdue.empty() && !HasAgent(editor.table().node(NodeId{hold.node()}))) return false;
     hold.set_vm(guests[i]->id());
     hold.set_tenant(guests[i]->record.tenant());
     hold.set_name(guests[i]->record.name());
