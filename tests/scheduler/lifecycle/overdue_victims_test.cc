@@ -183,6 +183,18 @@ TEST_F(OverdueVictimsTest, LostVmDoesNotChangeToANodeWithoutAnAgent) {
   ExpectRunsOnlyOn("lost0", "a");
 }
 
+TEST_F(OverdueVictimsTest, RequestDoesNotChangeToANodeWithoutAnAgent) {
+  AddNodes("n");
+  BootJobs("a", 1);
+  BootJobs("n", 1);
+  for (const char* node : {"b", "z"}) Do(SetCordoned(node, true));
+  Do(Submit("db", {.vcpus = 8, .preempt = true}));
+  Wait(320);
+  hosts["a"].stalls_stops = false;
+  Wait(10);
+  ExpectRunsOnlyOn("db", "a");
+}
+
 TEST_F(OverdueVictimsTest, VictimsDoNotPileUp) {
   BootJobs("a", 8);
   Do(SetCordoned("b", true));

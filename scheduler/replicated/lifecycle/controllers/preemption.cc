@@ -240,10 +240,12 @@ Alternative FindAlternative(const Editor& editor, uint64_t id, bool may_change_v
   if (FitsWithoutVictims(editor, request, PurposeOf(request), last_resorts)) return {.fits = true};
   if (!may_change_victims) return {};
   std::vector<uint64_t>& stalled = editor.controller_state().stalled_rows[id];
-  std::optional<Nomination> untried = FindVictims(editor, request, stalled);
-  if (untried && HasAgents(editor, *untried)) return {.nomination = std::move(untried)};
-  stalled.clear();  // every host has had its turn
-  return {.nomination = FindVictims(editor, request)};
+  while (true) {
+    std::optional<Nomination> other = FindVictims(editor, request, stalled);
+    if (other && HasAgents(editor, *other)) return {.nomination = std::move(other)};
+    if (stalled.empty()) return {};
+    stalled.clear();  // every host has had its turn
+  }
 }
 
 }  // namespace
