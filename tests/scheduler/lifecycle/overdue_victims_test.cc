@@ -195,6 +195,52 @@ TEST_F(OverdueVictimsTest, RequestDoesNotChangeToANodeWithoutAnAgent) {
   ExpectRunsOnlyOn("db", "a");
 }
 
+TEST_F(OverdueVictimsTest, GangKeepsAFreeNodeWithoutAnAgent) {
+  AddNodes("n");
+  BootJobs("a", 1);
+  BootJobs("b", 1);
+  Do(SetCordoned("z", true));
+  Do(SubmitGang({"x", "y"}, {.vcpus = 8, .wait = true, .preempt = true}));
+  Wait(320);
+  EXPECT_TRUE(NodeOf("x") == "b" || NodeOf("y") == "b");
+}
+
+TEST_F(OverdueVictimsTest, RequestPassesOverBetterVictimsWithoutAnAgent) {
+  AddNodes("n");
+  BootJobs("a", 1);
+  BootJobs("n", 1);
+  BootJobs("b", 2);
+  Do(SetCordoned("z", true));
+  Do(Submit("db", {.vcpus = 8, .preempt = true}));
+  Wait(320);
+  ExpectRunsOnlyOn("db", "b");
+}
+
+TEST_F(OverdueVictimsTest, LostVmPassesOverBetterVictimsWithoutAnAgent) {
+  AddNodes("n");
+  BootJobs("a", 1);
+  BootJobs("n", 1);
+  BootJobs("b", 2);
+  LoseVms(1, 8);
+  Wait(320);
+  ExpectRunsOnlyOn("lost0", "b");
+}
+
+TEST_F(OverdueVictimsTest, RequestTriesAnotherVictimOfTheOnlyAgent) {
+  AddNodes("n");
+  BootJobs("a", 2);
+  BootJobs("n", 2);
+  for (const char* node : {"b", "z"}) Do(SetCordoned(node, true));
+  Do(Submit("db", {.vcpus = 4, .preempt = true}));
+  Wait(10);
+  const auto victims = table().index().victims_by_operation;
+  Wait(310);
+  EXPECT_NE(table().index().victims_by_operation, victims);
+  StopOneVictim();
+  Wait(10);
+  EXPECT_EQ(NodeOf("db"), "a");
+}
+
 TEST_F(OverdueVictimsTest, VictimsDoNotPileUp) {
   BootJobs("a", 8);
   Do(SetCordoned("b", true));

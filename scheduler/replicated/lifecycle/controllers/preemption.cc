@@ -114,12 +114,30 @@ const stored::Hold* FindStoppingGuest(const Editor& editor, NodeId node) {
   return nullptr;
 }
 
+// Without an agent, a victim stops only when its owner acts.
+void ExcludeManualStops(const Editor& editor, std::vector<uint64_t>& rows) {
+  const auto check = [&](NodeId node) {
+    if (!HasAgent(editor.table().node(node))) Exclude(rows, Fleet::RowOf(node));
+  };
+  const PreemptibleIndex& index = EnsureIndex(editor);
+  for (size_t row = 0; row < index.rows(); ++row) {
+    if (!index.vms(row).empty()) check(Fleet::IdOfRow(row));
+  }
+  for (const auto& [id, vm] : editor.index().victims_by_operation)
+    check(NodeId{editor.table().vm(vm).node()});
+}
+
 // A VM stays down on a node of last resort, and may on one with an overdue victim, so any victims
-// elsewhere are better. With `overdue` holds to replace or known `stalled` rows, it uses no such
-// node.
+// elsewhere are better. With `overdue` holds to replace or any `tried` row, it uses no such node.
 Nomination Nominate(const Editor& editor, std::vector<Preemptor> preemptors,
-                    absl::Span<const uint64_t> overdue, std::vector<uint64_t> stalled = {}) {
-  const bool is_replacement = !overdue.empty() || !stalled.empty();
+                    absl::Span<const uint64_t> overdue,
+                    const std::vector<uint64_t>* tried = nullptr) {
+  std::vector<uint64_t> stalled = tried != nullptr ? *tried : std::vector<uint64_t>();
+  const bool must_leave = !overdue.empty() || !stalled.empty();
+  const auto plan = [&](std::vector<Preemptor> vms, std::vector<uint64_t> excluded) {
+    if (!overdue.empty() || tried != nullptr) ExcludeManualStops(editor, excluded);
+    return PlanNomination(editor, std::move(vms), std::move(excluded));
+  };
   for (const auto& [id, vm] : editor.index().victims_by_operation) {
     const stored::VmRecord& victim = editor.table().vm(vm);
     if (!IsOnTime(editor, victim)) Exclude(stalled, Fleet::RowOf(NodeId{victim.node()}));
@@ -132,10 +150,10 @@ Nomination Nominate(const Editor& editor, std::vector<Preemptor> preemptors,
       (preemptors[0].claim.last_resort_rows != nullptr || !stalled.empty())) {
     std::vector<Preemptor> on_agents = preemptors;
     for (Preemptor& vm : on_agents) vm.claim.excluded_rows = vm.claim.last_resort_rows;
-    Nomination nomination = PlanNomination(editor, std::move(on_agents), stalled);
-    if (!nomination.holds.empty() || is_replacement) return nomination;
+    Nomination nomination = plan(std::move(on_agents), stalled);
+    if (!nomination.holds.empty() || must_leave) return nomination;
   }
-  return PlanNomination(editor, std::move(preemptors), {});
+  return plan(std::move(preemptors), {});
 }
 
 // The holds come on top of the victims, which could overflow the amounts of a huge node.
@@ -143,13 +161,6 @@ bool CanBook(PlannedState& state, absl::Span<const stored::Hold> holds) {
   Transaction trial(state.engine().journal);
   return !holds.empty() && std::ranges::all_of(holds, [&](const stored::Hold& hold) {
     return BookHold(hold, state.specs(), trial);
-  });
-}
-
-// Without an agent, a victim stops only when its owner acts.
-bool HasAgents(const Editor& editor, const Nomination& nomination) {
-  return std::ranges::all_of(nomination.holds, [&](const stored::Hold& hold) {
-    return HasAgent(editor.table().node(NodeId{hold.node()}));
   });
 }
 
@@ -240,18 +251,15 @@ Alternative FindAlternative(const Editor& editor, uint64_t id, bool may_change_v
   if (FitsWithoutVictims(editor, request, PurposeOf(request), last_resorts)) return {.fits = true};
   if (!may_change_victims) return {};
   std::vector<uint64_t>& stalled = editor.controller_state().stalled_rows[id];
-  while (true) {
-    std::optional<Nomination> other = FindVictims(editor, request, stalled);
-    if (other && HasAgents(editor, *other)) return {.nomination = std::move(other)};
-    if (stalled.empty()) return {};
-    stalled.clear();  // every host has had its turn
-  }
+  if (auto untried = FindVictims(editor, request, &stalled)) return {.nomination = untried};
+  stalled.clear();  // every host has had its turn
+  return {.nomination = FindVictims(editor, request, &stalled)};
 }
 
 }  // namespace
 
 std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submission& request,
-                                      const std::vector<uint64_t>& stalled_rows) {
+                                      const std::vector<uint64_t>* stalled_rows) {
   // No VM is stopped for a shortage that may pass.
   if (editor.controller_state().held_room.Outranks(RankOf(Tier::kQueue)) &&
       FitsWithoutVictims(editor, request,
@@ -398,7 +406,6 @@ bool PreemptForRecovery(Editor& editor, uint64_t id, const std::vector<Member>& 
     if (nomination.holds.empty() && overdue.size() < 2)
       nomination = Nominate(editor, {gang[0]}, overdue);
   }
-  if (!overdue.empty() && !HasAgents(editor, nomination)) return false;
   for (size_t i = 0; i < nomination.holds.size(); ++i) {
     stored::Hold& hold = nomination.holds[i];
     hold.set_vm(guests[i]->id());

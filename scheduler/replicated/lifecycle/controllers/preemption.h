@@ -20,9 +20,9 @@ struct Nomination {
   std::vector<stored::Hold> holds{};  // one per VM of the request
 };
 
-// Changes nothing, and uses no node in the bitmap `stalled_rows`.
+// Changes nothing. Replacement victims need an agent, on a node outside the bitmap `stalled_rows`.
 std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submission& request,
-                                      const std::vector<uint64_t>& stalled_rows = {});
+                                      const std::vector<uint64_t>* stalled_rows = nullptr);
 
 // `id` is a pending request.
 void StartPreemption(Editor& editor, uint64_t id, Nomination nomination);
