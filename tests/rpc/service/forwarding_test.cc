@@ -98,8 +98,12 @@ TEST_F(ForwardingTest, TransferDelaysCallsInsteadOfRefusingThem) {
   };
   std::vector<std::jthread> clients;
   for (size_t replica = 0; replica < 3; ++replica) {
-    clients.emplace_back([&, replica](const std::stop_token& stop) {
-      const auto stub = Stub(replica);
+    // gRPC 1.51 can lose the errno of connect() and fail an attempt (grpc/grpc#35064).
+    const auto channel = Channel(replica, {});
+    ASSERT_TRUE(
+        channel->WaitForConnected(std::chrono::system_clock::now() + std::chrono::seconds(30)));
+    clients.emplace_back([&, replica, channel](const std::stop_token& stop) {
+      const auto stub = v1::Placement::NewStub(channel);
       for (int i = 0; !stop.stop_requested(); ++i)
         WriteAndRead(*stub, absl::StrCat("vm-", replica, "-", i), check);
     });
