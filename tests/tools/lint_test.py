@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs tools/lint on small repositories. .ci/run starts it, since it needs git and the linters."""
+"""Runs tools/lint on small repositories. tools/qualify starts it, since it needs git and the linters."""
 import os
 import shutil
 import subprocess
@@ -105,6 +105,45 @@ class LintTest(unittest.TestCase):
         self.expect(0, "0 cached")
         self.write("inner.h", "constexpr int kDivisor = 0;\n")
         self.expect(1, "core.DivideZero")
+
+    def mark_as_fully_linted(self):
+        self.commit()
+        self.write("tools/linter/base.txt", subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=self.repo,
+                                                                    text=True))
+        self.commit()
+
+    def test_clang_tidy_gets_only_files_that_differ_from_the_base(self):
+        for name in ("same.cc", "committed.cc", "edited.h", "moved.cc", "reverted.cc"):
+            self.write(name, f"// {name}\n{BUG}")
+        self.mark_as_fully_linted()
+        self.expect(0)
+        for name in ("committed.cc", "reverted.cc", "old.cc"):
+            self.write(name, REWRITTEN)
+        self.git("mv", "moved.cc", "renamed.cc")
+        self.commit()
+        self.write("reverted.cc", f"// reverted.cc\n{BUG}")
+        self.write("edited.h", BUG)
+        self.write("untracked.cc", BUG)
+        self.expect(1, "4 files, 0 cached, 4 failed")
+        self.expect(1, "6 files, 0 cached, 6 failed", "--all")
+        self.expect(1, "1 files, 0 cached, 1 failed", "same.cc")
+        self.expect(2, "", "--all", "same.cc")
+
+    def test_clone_without_the_base_lints_every_file(self):
+        self.write("same.cc", BUG)
+        self.mark_as_fully_linted()
+        self.use_shallow_clone()
+        self.expect(1, "1 files, 0 cached, 1 failed")
+        for text in ("", "--help\n", "not a commit\n"):
+            self.write("tools/linter/base.txt", text)
+            self.expect(1, "1 files, 0 cached, 1 failed")
+
+    def test_other_linters_get_unchanged_files(self):
+        self.write("same.py", "import os\n")
+        self.write("same.sh", "#!/bin/sh\ncd missing\n")
+        self.mark_as_fully_linted()
+        self.expect(1, "F401")
+        self.expect(1, "SC2164")
 
     def test_unparsable_file_fails(self):
         self.write("new.cc", '#include "missing.h"\n')

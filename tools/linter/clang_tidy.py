@@ -51,10 +51,10 @@ def toolchain_digest() -> bytes:
 
 
 class ClangTidy:
-    def __init__(self, scratch: Path, deadline: float) -> None:
-        """`deadline` is on the monotonic clock."""
+    def __init__(self, scratch: Path, seconds: int | None) -> None:
+        """`seconds` is the time limit from now on, or None for no limit."""
         self.scratch = scratch
-        self.deadline = deadline
+        self.deadline = None if seconds is None else time.monotonic() + seconds
         self.flags = ["-std=c++20", "-I.", "-isystem", str(scratch), "-isystem", "/usr/include/libxml2"]
         self.toolchain = toolchain_digest()
         self.precompiled: dict[Layer, Future[list[str]]] = {}
@@ -77,6 +77,9 @@ class ClangTidy:
             failed = list(pool.map(self.analyze, pending, map(deepest.get, pending))).count(False)
         print(f"clang-tidy: {len(files)} files, {len(files) - len(pending)} cached, {failed} failed")
         return failed == 0
+
+    def seconds_left(self) -> float | None:
+        return None if self.deadline is None else max(0, self.deadline - time.monotonic())
 
     def inputs(self, name: str) -> list[Path]:
         """The file, and all project and generated headers that it includes directly or indirectly."""
@@ -113,7 +116,7 @@ class ClangTidy:
         inherited = self.flags_of(layer.parent)
         command = ["clang++-19", *inherited, "-w", "-fpch-instantiate-templates", "-xc++-header", str(source)]
         # If a header is broken, the analysis of its users reports the error.
-        if time.monotonic() >= self.deadline or subprocess.run([*command, "-o", pch], capture_output=True).returncode:
+        if self.seconds_left() == 0 or subprocess.run([*command, "-o", pch], capture_output=True).returncode:
             return inherited
         return [*self.flags, "-include-pch", pch]
 
@@ -122,7 +125,7 @@ class ClangTidy:
         command = [TIDY, "--quiet", "--config-file=.clang-tidy", name, "--", language, *self.flags_of(layer)]
         try:
             result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace",
-                                    timeout=max(0, self.deadline - time.monotonic()))
+                                    timeout=self.seconds_left())
         except subprocess.TimeoutExpired:
             print(f"{name}: not analyzed within the time limit", flush=True)
             return False
