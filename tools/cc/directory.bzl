@@ -68,6 +68,7 @@ def directory_tests(
         allocation_tests = [],
         allocation_units = [],
         standalone = [],
+        slow = [],
         attributes = {},
         is_small_work = False,
         **defaults):
@@ -87,12 +88,13 @@ def directory_tests(
       allocation_units: the `units` of that program.
       standalone: files that need a program of their own, because they define main() or replace a function of libc.
         Their `attributes` may add `deps`.
+      slow: files whose targets get the tag "slow", which `tools/test --quick` leaves out.
       attributes: test attributes such as size, tags and data, by target name. They replace the defaults.
       is_small_work: see defs.bzl. It applies to the shared programs.
       **defaults: test attributes of all targets. The size is "small" unless given.
     """
     tests = [file[:-len(".cc")] for file in find_files(["*_test"], ".cc", exclude)]
-    for test in allocation_tests + standalone + attributes.keys():
+    for test in allocation_tests + standalone + slow + attributes.keys():
         if test not in tests:
             fail("test file %s.cc not found" % test)
     if not native.existing_rule("fixtures"):
@@ -113,6 +115,8 @@ def directory_tests(
     for test in tests:
         settings = dict({"size": "small"}, **defaults)
         settings.update(attributes.get(test, {}))
+        if test in slow:
+            settings["tags"] = settings.get("tags", []) + ["slow"]
         if test in standalone:
             libraries = deps + settings.pop("deps", []) + ["//third_party/system:gtest_main"]
             options = {key: settings.pop(key) for key in ["copts", "defines", "local_defines"] if key in settings}
