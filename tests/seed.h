@@ -11,7 +11,7 @@ namespace blixard {
 uint32_t TestSeed();
 
 // The number of seeds for a long search: `full`, or a twentieth if $BLIXARD_SEARCHES is "short", as
-// under `tools/test`. Tag the test "searches", so that CI also runs it in full.
+// under `tools/test`. Tag the test "searches", so that tools/qualify runs it in full.
 uint64_t SeedCount(uint64_t full);
 
 }  // namespace blixard

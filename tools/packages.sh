@@ -78,6 +78,7 @@ genisoimage              program:genisoimage         the shipped template progra
 LIST
   [ "${1:-all}" != test ] || cat <<'LIST'
 fence-agents             -                           tests of blixard-fence
+git                      program:git                 tests of tools/qualify
 LIST
   [ "${1:-all}" != chaos ] || cat <<'LIST'
 iproute2                 program:ip                  the network of tools/chaos

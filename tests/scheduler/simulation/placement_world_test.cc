@@ -21,7 +21,8 @@ class PlacementWorldTest : public testing::TestWithParam<uint64_t> {};
 TEST_P(PlacementWorldTest, StatesAgreeWhateverHappens) {
   const uint64_t seeds = SeedCount(kSeeds);
   Tally tally;
-  for (uint64_t seed = 1 + GetParam(); seed <= seeds; seed += kSlices) {
+  const uint64_t first = TestSeed();
+  for (uint64_t seed = first + GetParam(); seed < first + seeds; seed += kSlices) {
     const auto make = [&](raft::ReplicaId id, uint32_t life) {
       return std::make_unique<PlacementPassenger>(
           seed << 32 | static_cast<uint64_t>(id) << 16 | life, tally);
