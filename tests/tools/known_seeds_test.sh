@@ -35,7 +35,7 @@ expect 0 "$(seq -s' ' 11)" "seed 3 (guarantees): known failure: cause 3" --seeds
 expect 0 "3 4" "known failure" --start 03 --seeds 2
 expect 0 "1 2" "" --seeds 2
 expect 0 "3" "a VM is down" --start 3 --seeds 1
-expect 0 "11 12 13" "seed 12 (guarantees): no longer fails" --start 11 --seeds 3
+expect 0 "11 12 13" "seed 12 (guarantees): passes" --start 11 --seeds 3
 expect 1 "19 20" "a VM is down" --start 19 --seeds 5
 expect 1 "29 30" "seed 30 (guarantees): FAILED" --start 29 --seeds 3
 expect 1 "39 40 41" "seed 40 (guarantees): FAILED" --start 39 --seeds 3 --keep-going
