@@ -34,11 +34,12 @@ def has_ended(pid):
 
 class ProbeTest(RackTest):
     def test_one_answer_spares_the_host_with_a_constant_reason(self):
-        addresses = [self.host(kind) for kind in ("hung", "refusing", "answering", "answering")]
+        addresses = [self.host(kind, ["bmc"]) for kind in ("hung", "refusing", "answering", "answering")]
         reasons = set()
         for probe in addresses[:3], addresses[3:]:
             self.configure([self.device("bmc")], probe=probe, power_on=False)
-            reasons.add(self.fence("a 7", "blixard-fence --no-probe a 7", "node fence a --incarnation 7", code=1))
+            reasons.add(self.fence("a 7", "ssh root@REPLICA blixard-fence --no-probe a 7 && "
+                                          "blixardctl node fence a --incarnation 7", code=1))
         self.assertEqual(len(reasons), 1)
         self.fence("--probe a", "answers", code=1)
         self.assertEqual(self.log(), [])
@@ -51,9 +52,14 @@ class ProbeTest(RackTest):
         self.assertEqual(self.states("bmc"), ["off"])
 
     def test_host_that_cannot_be_asked_is_spared(self):
-        self.configure([self.device("bmc")], probe=["empty..label:22"])  # fails without a DNS query
+        self.configure([self.device("bmc")], probe=["empty..label:22"], power_on=False)  # fails without a DNS query
         self.fence("a 1", "cannot look up", "--no-probe", code=1)
         self.assertEqual(self.log(), [])
+        self.fence("--no-probe a 1", "a was powered off")
+
+    def test_examples_run_the_command_on_a_replica(self):
+        examples = self.fence("--help").partition("Examples")[2].splitlines()
+        self.assertEqual([line.split()[0] for line in examples if "blixard-fence" in line], ["ssh", "ssh"])
 
     def test_slow_lookup_is_not_taken_for_silence(self):
         self.configure([self.device("bmc")], probe=[self.host("hung")], power_on=False)  # it might yet have greeted
@@ -105,7 +111,7 @@ class PowerTest(RackTest):
     def test_hung_agent_is_killed_with_its_children_and_leaves_time_for_the_next_level(self):
         self.configure([self.device("bmc", before_off=HANG, before_on="exit 1")], [self.device("pdu")], timeout_s=24,
                        power_on=False)
-        self.fence("a 1", "off timed out")
+        self.fence("a 1", "off timed out", "fence-timeout-s")
         self.assertEqual(self.states("pdu"), ["off"])
         eventually(lambda: has_ended(int((self.rack / "bmc.pid").read_text())))
 
@@ -134,6 +140,51 @@ class PowerTest(RackTest):
             self.assertNotIn("xyzzy", self.states("bmc.seen")[0])
         self.configure([self.device("bmc", before_off="echo 12:00 ERROR: no route; exit 1") | secret])
         self.fence("a 1", "off exited with code 1: no route", code=1)
+
+
+class WiringTest(RackTest):
+    def test_device_of_another_host_fails_and_is_turned_on_again(self):
+        for power_on in True, False:
+            self.configure([self.device("other")], probe=[self.host("hung"), self.host("answering")], power_on=power_on)
+            printed = self.fence("--no-probe a 1", "other: off does not switch this host", code=1)
+            self.assertNotIn("powered off", printed)
+            self.assertEqual(self.states("other"), ["on"])
+
+    def test_level_that_misses_a_supply_is_followed_by_the_next(self):
+        left, right = self.device("left"), self.device("right")
+        self.configure([left], [left, right], probe=[self.host("answering", ["left", "right"])], power_on=False)
+        self.fence("--no-probe a 1", "warning: level 1", "does not switch this host", "a was powered off")
+        self.assertEqual(self.log()[:3], ["off left", "status left", "on left"])
+        self.assertEqual(self.states("left", "right"), ["off", "off"])
+
+    def test_host_that_returns_after_the_first_probe_is_not_reported_off(self):
+        (self.rack / "supply").write_text("off")
+        other = self.device("other", after_off='printf on >"${device%/*}/supply"')
+        self.configure([other], probe=[self.host("answering", ["supply"])])
+        self.fence("a 1", "does not switch this host", code=1)
+
+
+class SlowDeviceTest(RackTest):
+    def test_check_fails_a_device_that_is_too_slow_for_its_level(self):
+        slow = {"agent": self.script("slow", "#!/bin/sh\n! grep -q action=status || sleep 1.2\n")}
+        self.configure([slow], [self.device("pdu")], timeout_s=10)
+        self.fence("--check", "a: slow: status took", "limit of 1.1 s", " timeout-s", "fence-timeout-s", code=1)
+        self.configure([slow], probe=[self.host("answering")], timeout_s=10)  # a dead host's probe takes 5 s
+        self.fence("--check", "a: slow: status took", "limit of 1.0 s", code=1)
+        self.configure([slow], [self.device("pdu")], timeout_s=600)
+        self.assertEqual(self.fence("--check"), "a: ok\n")
+
+    def test_check_shows_the_error_of_a_device_that_fails_slowly(self):
+        dead = self.script("dead", "#!/bin/sh\n! grep -q action=status || sleep 1.2\necho ERROR: no route; exit 1\n")
+        self.configure([{"agent": dead}], probe=[self.host("answering")], timeout_s=10)
+        self.assertEqual(self.fence("--check", code=1), "a: dead: status exited with code 1: no route\n")
+
+    def test_only_a_fence_that_times_out_names_the_settings(self):
+        hung = {"agent": self.script("hung", "#!/bin/sh\n! grep -q action=off || exec sleep 600\n")}
+        self.configure([hung], *[[{"agent": "./absent"}]] * 4, timeout_s=10)  # five levels leave the first 1.3 s
+        self.fence("a 1", "off timed out", " timeout-s", "fence-timeout-s", code=1)
+        self.configure([self.device("bmc", before_off="echo ERROR: Connection timed out; exit 2")])
+        self.assertNotIn("timeout-s", self.fence("a 1", code=1))
 
 
 class ConfigurationTest(RackTest):
@@ -188,7 +239,7 @@ class ConfigurationTest(RackTest):
         def node(*devices, probe=()):
             return {"probe": list(probe), "levels": [list(devices)]}
         pdu = {"agent": self.script("pdu", "#!/bin/sh\n"), "ip": "127.0.0.1"}
-        self.configure([self.device("bmc")], [pdu | {"plug": 1}], probe=[self.host("answering")], nodes={
+        self.configure([self.device("bmc")], [pdu | {"plug": 1}], probe=[self.host("answering")], timeout_s=600, nodes={
             "b": node(pdu | {"plug": "2,3"}, self.device("dark", "off"), probe=[self.host("refusing")]),
             "c": node({"agent": pdu["agent"], "ipaddr": "127.0.0.1", "port": 3, "password": "other"}),
             "d": node(pdu | {"plug": 4}, pdu | {"plug": 4}, self.device("dead", before_status="exit 1"))})

@@ -65,8 +65,11 @@ class RackTest(unittest.TestCase):
         settings["nodes"] = {"a": {"probe": list(probe), "levels": list(levels)}, **(nodes or {})}
         self.config.write_text("".join(f"{key.replace('_', '-')} = {inline(each)}\n" for key, each in settings.items()))
 
-    def host(self, kind):
-        """Returns the address of a host that is "answering", "hung", "closing" or "refusing"."""
+    def host(self, kind, supplies=()):
+        """Returns the address of a host that is "answering", "hung", "closing" or "refusing".
+
+        An answering host stops greeting while all devices in `supplies` are off.
+        """
         listener = self.enterContext(socket.socket())
         listener.bind(("127.0.0.1", 0))
 
@@ -74,7 +77,8 @@ class RackTest(unittest.TestCase):
             with contextlib.suppress(OSError):
                 while True:
                     with listener.accept()[0] as connection:
-                        connection.sendall(b"SSH-2.0-test\r\n" if kind == "answering" else b"")
+                        has_power = not supplies or "on" in self.states(*supplies)
+                        connection.sendall(b"SSH-2.0-test\r\n" if kind == "answering" and has_power else b"")
         if kind != "refusing":
             listener.listen()
         if kind in ("answering", "closing"):

@@ -22,11 +22,12 @@ class ServiceTest(RackTest, ClusterTest):
         return self.client.get_node(name="a").status.state == v1.NodeStatus.FENCED
 
     def test_host_that_answers_is_a_problem_whose_remedy_works(self):
-        self.configure([self.device("bmc")], probe=[self.host("answering")], power_on=False)
+        self.configure([self.device("bmc")], probe=[self.host("answering", ["bmc"])], power_on=False)
         self.start_fencing(1)
         self.join()
         eventually(lambda: v1.Problem.FAILED_FENCE in [each.kind for each in self.client.list_problems().problems])
-        self.ctl("cluster problems", "blixard-fence --no-probe a 1 && blixardctl node fence a --incarnation 1", code=1)
+        self.ctl("cluster problems",
+                 "ssh root@REPLICA blixard-fence --no-probe a 1 && blixardctl node fence a --incarnation 1", code=1)
         self.assertEqual(self.log(), [])
         self.fence("--no-probe a 1")
         self.ctl("node fence a --incarnation 1 --yes")
