@@ -54,6 +54,15 @@ def _draft(name: str, key: ec.EllipticCurvePrivateKey, days: int) -> x509.Certif
             .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False))
 
 
+def _read_alternative_names(path: Path) -> x509.SubjectAlternativeName | None:
+    """Returns None if the certificate is missing or damaged, or has no such names."""
+    try:
+        extensions = x509.load_pem_x509_certificate(path.read_bytes()).extensions
+        return extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    except (FileNotFoundError, ValueError, x509.ExtensionNotFound):
+        return None
+
+
 def create_authority(stem: Path, name: str) -> None:
     key = _create_key(stem.with_suffix(".key"))
     usage = x509.KeyUsage(key_cert_sign=True, crl_sign=True, digital_signature=False, content_commitment=False,
@@ -82,20 +91,24 @@ class Authority:
                 f"{key} is not the key of the first certificate in {certificate}")
 
     def issue(self, stem: Path, name: str, alternative_name: x509.GeneralName) -> None:
-        """Writes STEM.key and STEM.pem if needed. A renewal keeps the key, so no reader sees a mismatched pair."""
+        """Writes STEM.key and STEM.pem if needed. A renewal keeps the key, so no reader sees a mismatched pair.
+
+        A certificate inherits the alternative names of the one that it replaces, which may have been issued by hand.
+        """
         certificate, key = stem.with_suffix(".pem"), stem.with_suffix(".key")
+        if key.exists() and certificate.exists() and not self._renews:
+            return
+        names = _read_alternative_names(certificate) or x509.SubjectAlternativeName([alternative_name])
         if not key.exists():
             certificate.unlink(missing_ok=True)
             _create_key(key)
-        if certificate.exists() and not self._renews:
-            return
         purposes = [ExtendedKeyUsageOID.CLIENT_AUTH]
         if not isinstance(alternative_name, x509.UniformResourceIdentifier):
             purposes.append(ExtendedKeyUsageOID.SERVER_AUTH)
         issuer = x509.AuthorityKeyIdentifier.from_issuer_public_key(self._key.public_key())
         signed = (_draft(name, _read_key(key), CERTIFICATE_DAYS).issuer_name(self._certificate.subject)
                   .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
-                  .add_extension(x509.SubjectAlternativeName([alternative_name]), critical=False)
+                  .add_extension(names, critical=False)
                   .add_extension(x509.ExtendedKeyUsage(purposes), critical=False)
                   .add_extension(issuer, critical=False).sign(self._key, hashes.SHA256()))
         # A replaced certificate stays valid, and revoking it needs a copy.

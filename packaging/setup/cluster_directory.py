@@ -13,7 +13,7 @@ AUTHORITIES = ("replicas", "clients", "migration")
 
 
 class ClusterDirectory:
-    def __init__(self, root: Path, cluster: Inventory, *, renews: bool) -> None:
+    def __init__(self, root: Path, cluster: Inventory, *, before: Inventory, renews: bool) -> None:
         """Creates the CAs of a new directory. An existing one is only read, so that a refusal changes nothing."""
         self._root, self._cluster = root, cluster
         self._files = ManagedFiles(root, cluster.digests)
@@ -26,10 +26,14 @@ class ClusterDirectory:
         # A blank one would replace the machines' copies, and so turn fencing off.
         require(fence.exists() or not cluster.digests,
                 f"{fence} is missing; copy it back from a replica's directory in {root / 'machines'}")
-        self._fence = fence.read_bytes() if fence.exists() else config_texts.fence_config(cluster).encode()
+        self._writes_fence = not fence.exists() or fence.read_bytes() == config_texts.fence_config(before).encode()
+        self._fence = config_texts.fence_config(cluster).encode() if self._writes_fence else fence.read_bytes()
         try:
             nodes = tomllib.loads(self._fence.decode("utf-8-sig")).get("nodes", {})
             self.unfenced_hosts = [host.name for host in cluster.hosts if not nodes.get(host.name, {}).get("levels")]
+            self.unlisted_hosts = [host for host in cluster.hosts if host.name not in nodes]
+            self.hosts_probed_by_name = [host.name for host in cluster.hosts if host.has_dns_name
+                                         and nodes.get(host.name, {}).get("probe", [host.probe]) == [host.probe]]
         except ValueError as error:
             raise SetupError(f"{fence}: {error}") from None
         except AttributeError:
@@ -40,10 +44,10 @@ class ClusterDirectory:
         for machine in removed:
             self._retire(self._root / "machines" / machine.name)
         self._save_inventory()  # before any file uses a new ID
-        manifest = config_texts.manifest(self._cluster).encode()
-        for name, content in ("fence.toml", self._fence), ("cluster.yaml", manifest):
-            if not (self._root / name).exists():
-                write_file(self._root / name, content)
+        if self._writes_fence:
+            write_file(self._root / "fence.toml", self._fence)
+        if not (self._root / "cluster.yaml").exists():
+            write_file(self._root / "cluster.yaml", config_texts.manifest(self._cluster).encode())
         self._clients.issue(self._root / "operator", "operator", role_name("operator"))
         for machine in self._cluster.machines:
             self._write_machine(machine)

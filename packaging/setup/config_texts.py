@@ -36,18 +36,23 @@ migration-uri = "qemu+tls://{machine.uri_host}/system"
 """
 
 
+def fence_entry(host: Machine) -> str:
+    advice = "  # use the IP address: while the lookup fails, the host is not fenced" if host.has_dns_name else ""
+    return f"""
+[nodes."{host.name}"]
+probe = ["{host.probe}"]{advice}
+# levels = [[{{agent = "fence_ipmilan", ip = "BMC", lanplus = 1, username = "USER", password = "PASSWORD"}}]]
+"""
+
+
 def fence_config(cluster: Inventory) -> str:
     return """\
 # Fill in each host's power device. Then run blixard-setup again, and install the replicas' directories.
 # A host without levels is not fenced automatically. See /usr/share/doc/blixard/host_failure.md.
-""" + "".join(f"""
-[nodes."{host.name}"]
-probe = ["{host.uri_host}:22"]
-# levels = [[{{agent = "fence_ipmilan", ip = "BMC", lanplus = 1, username = "USER", password = "PASSWORD"}}]]
-""" for host in cluster.hosts)
+""" + "".join(map(fence_entry, cluster.hosts))
 
 
-def manifest_node(host: Machine) -> str:
+def _manifest_node(host: Machine) -> str:
     labels = f', labels: {{blixard/replica: "{host.replica_id}"}}' if host.replica_id else ""
     return f'{{name: "{host.name}"{labels}}}'
 
@@ -57,9 +62,10 @@ def manifest(cluster: Inventory) -> str:
     reserve_percent = math.ceil(100 / len(hosts)) if len(hosts) > 1 else 0
     # A first byte that ends in "a" is unicast and locally administered.
     mac_prefix = f"{cluster.random_id[0]}a:{cluster.random_id[1:3]}"
-    nodes = "".join(f"\n  - {manifest_node(host)}" for host in hosts) or " []"
+    nodes = "".join(f"\n  - {_manifest_node(host)}" for host in hosts) or " []"
     return f"""\
-# Apply this file once the agents have registered their hosts. blixard-setup never changes it.
+# Applying this file again resets the labels, taints and settings that were changed with commands.
+# Apply it once, when the agents have registered their hosts. blixard-setup never changes it.
 name: "{cluster.name}"
 settings:
   default_policy: most_available  # spreads VMs, so that a host's failure affects few of them

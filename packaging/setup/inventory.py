@@ -24,6 +24,18 @@ class Machine:
         return f"[{self.address}]" if ":" in self.address else self.address
 
     @property
+    def has_dns_name(self) -> bool:
+        try:
+            ipaddress.ip_address(self.address)
+        except ValueError:
+            return True
+        return False
+
+    @property
+    def probe(self) -> str:
+        return f"{self.uri_host}:22"
+
+    @property
     def endpoint(self) -> str:
         return f"{self.uri_host}:{self.port}"
 

@@ -177,17 +177,21 @@ await test ! -e storage/1.qcow2 # the agent has released the disk of web-1
 # Machine d takes the place of b, by the commands that blixard-setup prints.
 add_host 4
 type_in "$(block setup.md '## Install' | sed 's/in a b c/in d/')"
+ctl node set a --label rack=r1
 lose_machine 2
 type_in "$(block operating.md '## Add or replace a machine')"
 cp typed printed
 run_printed() { await as_operator bash -c "$(grep "^  blixardctl .* $1 " printed || echo false)"; }
+sed -n '/^    \[nodes/,/^    probe/p' printed >>"$home/prod/fence.toml"
+step 2 | sed -n '/^levels/s/10.2.0.1/10.2.0.4/p' >>"$home/prod/fence.toml"
+type_in "$(step 3)"
 run_printed 'cluster remove'
 type_in "$(step 6 | sed 's/in a b c/in a c d/')"
 run_printed 'cluster add'
 run_printed 'cluster promote'
-sed -i '/name: "b"/d' "$home/prod/cluster.yaml"
-sed -n 's/^  list \(.*\) under nodes.*/  - \1/p' printed >>"$home/prod/cluster.yaml"
-run_printed apply
+run_printed 'node set'
+type_in "$(grep 'blixard-fence --check' printed)"
+shows 'rack=r1' node get a || fail "want the operator's label kept"
 await shows '3 of 3 voters' cluster health
 await shows 'blixard/replica=4' node get d
 has_all || fail "want every VM after a replica was replaced"

@@ -64,14 +64,15 @@ class DirectoryTest(WorkstationTest):
     def test_a_later_replica_joins_and_the_first_ones_stay(self) -> None:
         self.generate(THREE)
         self.assertEqual(self.changed_by("--machine d=127.0.0.4"),
-                         {"setup.json", *(f"machines/{name}/agent.conf" for name in "abc")})
+                         {"setup.json", "fence.toml",
+                          *(f"machines/{name}/{file}" for name in "abc" for file in ("agent.conf", "fence.toml"))})
         self.assertNotIn("join", self.config("a"))
         self.assertEqual((self.config("d")["id"], self.config("d")["join"]), (4, True))
 
     def test_a_single_replica_gets_join_when_the_cluster_grows(self) -> None:
         self.generate("--replica a=127.0.0.1 --host b=127.0.0.2")
         self.assertNotIn("join", self.config("a"))
-        self.assertIn('{name: "b", labels: {blixard/replica: "2"}}', self.generate("--replica b=127.0.0.2"))
+        self.assertIn("node set b --label blixard/replica=2", self.generate("--replica b=127.0.0.2"))
         self.assertTrue(self.config("a")["join"])
 
     def test_a_replacement_inherits_neither_id_nor_key(self) -> None:

@@ -1,5 +1,4 @@
 """Real replicas on loopback, with the files of blixard-setup and with the package's config file."""
-import json
 import os
 import re
 import shlex
@@ -36,6 +35,11 @@ class ReplicasTest(WorkstationTest):
     def await_success(self, command: str) -> None:
         eventually(lambda: self.attempt(CTL, *shlex.split(command)).returncode == 0)
 
+    def follow(self, steps: list[str]) -> None:
+        for step in steps:
+            if step.startswith("blixardctl "):
+                self.await_success(step.removeprefix("blixardctl "))
+
     def test_a_cluster_forms_takes_its_manifest_and_grows(self) -> None:
         names = ["a", "null", "1.10"]  # YAML must take them as text
         self.generate("--machine " + " ".join(f"{name}={self.reserve()}" for name in names))
@@ -52,14 +56,21 @@ class ReplicasTest(WorkstationTest):
         for setting in "failover_reserve_percent: 34", "default_policy: most_available":
             self.assertIn(setting, self.ctl("export"))
 
+        self.ctl("node set a --label rack=r1 --overcommit-vcpu 4 --reserved-for shop")
+        self.ctl("cluster settings --failover-reserve-percent 10")
+        self.ctl("node register d --vcpu 8 --memory-gib 32")
+        before = self.ctl("export")
         added = self.reserve()
-        steps = json.loads(self.generate(f"--replica d={added} -o json"))["next_steps"]
+        steps = self.steps(f"--machine d={added}")
         self.start("d")
-        for step in steps:
-            if step.startswith("blixardctl "):
-                self.await_success(step.removeprefix("blixardctl "))
+        self.follow(steps)
         eventually(lambda: "4 of 4 voters" in self.attempt(CTL, "cluster", "health").stdout)
         self.assertIn(added, self.ctl("context show"))
+        self.assertEqual(self.ctl("node list -l blixard/replica=4 -o name"), "d\n")
+
+        # Without its replica, d loses that label, and nothing else has changed.
+        self.follow(self.steps("--remove d --host d=127.0.0.1"))
+        self.assertEqual(self.ctl("export"), before)
 
     def test_only_the_operator_lists_vms(self) -> None:
         address = self.reserve()

@@ -1,4 +1,5 @@
 """Runs blixard-setup in an empty home directory."""
+import json
 import os
 import shlex
 import subprocess
@@ -38,6 +39,11 @@ class WorkstationTest(unittest.TestCase):
 
     def generate(self, flags: str = "", *, code: int = 0, directory: str = "prod") -> str:
         return self.execute(PROGRAM, directory, *shlex.split(flags), code=code)
+
+    def steps(self, flags: str = "") -> list[str]:
+        """Returns the next steps, without the warnings that may surround them."""
+        printed = self.generate(f"{flags} -o json")
+        return json.JSONDecoder().raw_decode(printed, printed.index("{\n"))[0]["next_steps"]
 
     def config(self, machine: str, name: str = "blixardd.conf") -> dict[str, Any]:
         return tomllib.loads((self.machines / machine / name).read_text())

@@ -1,0 +1,74 @@
+"""The steps that blixard-setup prints for an existing cluster, and the operator's work that it keeps."""
+import re
+import tomllib
+
+from workstation import WorkstationTest, append
+
+DEVICE = 'levels = [[{agent = "fence_dummy"}]]\n'
+
+
+class LaterRunsTest(WorkstationTest):
+    def alternative_names(self, name: str) -> str:
+        return self.execute("openssl", "x509", "-noout", "-ext", "subjectAltName", "-in", f"prod/{name}.pem")
+
+    def test_steps_change_only_the_named_machines_and_end_with_the_check(self) -> None:
+        first = self.steps("--machine a=127.0.0.1 --replica r=127.0.0.2")
+        self.assertIn("apply --take-over", first[-2])
+        self.assertIn("blixard-fence --check a;", first[-1])
+        self.assertIn("again resets", (self.prod / "cluster.yaml").read_text().splitlines()[0])
+        for flags, commands, replicas, hosts in [
+            ("--renew", [], "a r", "a"),
+            ("--host h=127.0.0.3", [], "a r", "a h"),
+            ("--host r=127.0.0.2", ["node set r --label blixard/replica=2"], "a r", "a r h"),
+            ("--remove h --replica s=127.0.0.4", ["cluster add 3 127.0.0.4:7000", "cluster promote 3"], "a r s", "a r"),
+            ("--remove r --machine r=127.0.0.2", ["cluster remove 2", "cluster add 4 127.0.0.2:7000",
+                                                  "cluster promote 4", "node set r --label blixard/replica=4"],
+             "a s r", "a r"),
+            ("--remove r --host r=127.0.0.2", ["cluster remove 4", "node set r --remove-label blixard/replica"],
+             "a s", "a r"),
+        ]:
+            with self.subTest(flags):
+                steps = self.steps(flags)
+                self.assertEqual(re.findall("(?m)^blixardctl --context prod (.*)", "\n".join(steps)), commands)
+                self.assertNotIn("cluster.yaml", "".join(steps))
+                self.assertEqual(steps[-1], f"for m in {replicas}; do "
+                                            f"ssh root@$m runuser -u blixard -- blixard-fence --check {hosts}; done")
+
+    def test_a_new_host_gets_its_entry_for_fence_toml(self) -> None:
+        self.assertNotIn("blixard-fence", self.generate("--replica a=127.0.0.1"))  # there is no host to check
+        self.assertNotIn("[nodes", self.generate("--host b=127.0.0.2"))
+        self.assertEqual(self.config("a", "fence.toml")["nodes"], {"b": {"probe": ["127.0.0.2:22"]}})
+
+        fence = self.prod / "fence.toml"
+        append(fence, DEVICE)
+        edited = fence.read_text()
+        entry = self.steps("--host c=[::1]")[0].partition("\n")[2]
+        self.assertEqual(fence.read_text(), edited)
+        nodes = tomllib.loads(edited + entry.replace("# levels", "levels"))["nodes"]
+        self.assertEqual((nodes["c"]["probe"], len(nodes["c"]["levels"])), (["[::1]:22"], 1))
+
+    def test_a_probe_with_a_dns_name_is_named_until_it_is_replaced(self) -> None:
+        self.assertIn("IP address in the probe of b in", self.steps("--machine a=127.0.0.1 --host b=localhost")[0])
+        fence = self.prod / "fence.toml"
+        self.assertEqual(re.findall("probe = (.*)  # .*IP address", fence.read_text()), ['["localhost:22"]'])
+        fence.write_text(fence.read_text().replace("# levels", "levels"))
+        self.assertIn("IP address in the probe of b in", self.steps()[0])
+        fence.write_text(fence.read_text().replace("localhost", "127.0.0.2"))
+        self.assertNotIn("IP address", self.generate())
+
+    def test_a_renewal_keeps_the_alternative_names(self) -> None:
+        self.generate("--machine a=127.0.0.1")
+        agent = self.alternative_names("machines/a/agent")
+        stems = {"machines/a/replica": "replicas", "machines/a/libvirt": "migration"}
+        for stem, ca in stems.items():
+            self.execute("openssl", "req", "-x509", "-CA", f"prod/ca/{ca}.pem", "-CAkey", f"prod/ca/{ca}.key",
+                         "-key", f"prod/{stem}.key", "-subj", "/CN=a", "-out", f"prod/{stem}.pem",
+                         "-addext", "subjectAltName=IP:127.0.0.1,IP:127.0.1.1,DNS:localhost")
+        by_hand = {stem: (self.alternative_names(stem), (self.prod / f"{stem}.pem").read_bytes()) for stem in stems}
+        (self.machines / "a/libvirt.key").unlink()
+        (self.machines / "a/agent.pem").write_text("damaged")
+        self.generate("--renew")
+        for stem, (names, certificate) in by_hand.items():
+            self.assertEqual(self.alternative_names(stem), names)
+            self.assertNotEqual((self.prod / f"{stem}.pem").read_bytes(), certificate)
+        self.assertEqual(self.alternative_names("machines/a/agent"), agent)
