@@ -61,14 +61,16 @@ class PowerDevices:
                 outlet.on = threading.Event()
                 off = contextlib.ExitStack()
                 off.enter_context(host.powered_off("fence"))
-                self._cluster.spawn(functools.partial(self._boot, off, outlet.on))
+                self._cluster.spawn(functools.partial(self._boot, host, off, outlet.on))
             return 2 if action == "status" and not outlet.on.is_set() else 0
 
-    def _boot(self, off: contextlib.ExitStack, on: threading.Event) -> None:
-        """Healing also powers on a host whose command was killed."""
+    def _boot(self, host: Host, off: contextlib.ExitStack, on: threading.Event) -> None:
+        """Healing also powers on a host whose command was killed. A running one would fail at the host's greeting."""
         with off:
-            while not on.wait(0.2) and not self._cluster.healing.is_set():
-                pass
+            while not on.wait(0.2):
+                commands = self._history.find(Kind.FENCE_COMMAND, subject=host.name, start=self._history.now())
+                if self._cluster.healing.is_set() and not commands:
+                    break
             self._cluster.healing.wait(self._random.choice(BOOT_S))
 
     def _greet(self, host: Host, listener: socket.socket) -> None:
