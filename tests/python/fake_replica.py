@@ -28,8 +28,11 @@ def _serve(handler: grpc.GenericRpcHandler) -> Iterator[str]:
 
 
 @contextlib.contextmanager
-def relay(address: str, after: Callable[[str], None]) -> Iterator[str]:
-    """Passes unary calls on to `address`, and runs `after` with each method's name before it responds."""
+def relay(address: str, after: Callable[[str], None] = lambda _: None, level: int | None = None) -> Iterator[str]:
+    """Passes unary calls on to `address`, and runs `after` with each method's name before it responds.
+
+    With `level`, it reports that feature level instead of the replica's.
+    """
     one_at_a_time = threading.Lock()  # or the retry of a call that timed out would overtake `after`
 
     class Handler(grpc.GenericRpcHandler):
@@ -37,6 +40,8 @@ def relay(address: str, after: Callable[[str], None]) -> Iterator[str]:
             def forward(request: bytes, context: grpc.ServicerContext) -> bytes:
                 if call.method.endswith("/ListMembers"):  # a retry would go to the real address
                     context.abort(grpc.StatusCode.UNIMPLEMENTED, "not relayed")
+                if level is not None and call.method.endswith("/GetFeatureLevel"):
+                    return v1.GetFeatureLevelResponse(feature_level=level).SerializeToString()
                 try:
                     response = channel.unary_unary(call.method)(request, timeout=60)
                 except grpc.RpcError as error:

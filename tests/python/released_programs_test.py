@@ -1,4 +1,4 @@
-"""The programs of 0.3.0 beside the current ones."""
+"""The programs of 0.3.0 and 0.4.0 beside the current ones."""
 import json
 import os
 import shutil
@@ -13,25 +13,48 @@ from cluster import LARGE, ClusterTest
 
 from blixard import precondition
 
-RELEASE = Path(os.environ.get("BLIXARD_RELEASED", ""), "9bf1152/bin/programs.tar.zst")
 OWNER = "apply/manifest"
 
 
-@unittest.skipUnless(RELEASE.exists() and shutil.which("zstd"), "needs zstd, and the programs in BLIXARD_RELEASED")
-class ReleasedProgramsTest(ClusterTest):
+class Release040Test(ClusterTest):
+    commit = "0d84a3d"
     newer_flags = ()
 
     @classmethod
     def setUpClass(cls) -> None:
+        archive = Path(os.environ.get("BLIXARD_RELEASED", ""), cls.commit, "bin/programs.tar.zst")
+        if not (archive.exists() and shutil.which("zstd")):
+            raise unittest.SkipTest("needs zstd, and the programs in BLIXARD_RELEASED")
         directory = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        subprocess.run(["tar", "--zstd", "-xf", RELEASE, "-C", directory], check=True)
+        subprocess.run(["tar", "--zstd", "-xf", archive, "-C", directory], check=True)
         cls.released = {name: str(next(directory.rglob(name))) for name in ("blixardd", "blixardctl")}
+
+    def start_released(self) -> None:
+        with mock.patch.dict(os.environ, BLIXARDD=self.released["blixardd"]):
+            self.start(1)
+        self.flags = self.replicas[self.addresses[0]].args[1:]
 
     def restart_as(self, program: str) -> None:
         address = self.addresses[0]
         self.kill(address)
         self.replicas[address] = self.enterContext(subprocess.Popen([program, *self.flags, "--hold-level"]))
         self.addCleanup(self.replicas[address].kill)
+
+    def test_export_at_a_held_level_is_readable_after_the_rollback(self) -> None:
+        self.start_released()
+        self.ctl("node register a --vcpu 8 --memory-gib 8")
+        self.ctl("vm create v --vcpu 1 --memory-gib 1 --policy manual --node a")
+        self.restart_as(os.environ["BLIXARDD"])
+        exports = [self.ctl(f"--timeout 60 export {flags}") for flags in ("", "--output json")]
+
+        self.restart_as(self.released["blixardd"])
+        with mock.patch.dict(os.environ, BLIXARDCTL=self.released["blixardctl"]):
+            for exported in exports:
+                self.ctl("--timeout 60 diff -f -", stdin=exported)
+
+
+class Release030Test(Release040Test):
+    commit = "9bf1152"
 
     def use_released_cli(self) -> None:
         self.start(1)
@@ -68,9 +91,7 @@ class ReleasedProgramsTest(ClusterTest):
         self.assertEqual(self.owners(), dict.fromkeys("abuvwx", ""))
 
     def test_reads_and_retries_span_an_upgrade_and_its_rollback(self) -> None:
-        with mock.patch.dict(os.environ, BLIXARDD=self.released["blixardd"]):
-            self.start(1)
-        self.flags = self.replicas[self.addresses[0]].args[1:]
+        self.start_released()
         client = self.client.with_options(timeout=60)
         client.register_node(name="a", capacity=LARGE)
         update: dict[str, Any] = {"name": "a", "traits": {}, "request_id": {"client_id": 1, "sequence": 1}}

@@ -44,7 +44,8 @@ struct LiveObjects {
 
 v1::ClusterSettings DefaultSettings();
 
-// Everything, or only the groups and VMs of `tenant`.
+// Everything, or only the groups and VMs of `tenant`. Omits the keys that are newer than the
+// cluster's feature level, because blixardctl would refuse them after a rollback.
 Manifest Export(const LiveObjects& live, const std::string& tenant);
 
 }  // namespace blixard::rpc::manifest
