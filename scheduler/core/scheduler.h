@@ -21,6 +21,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -240,7 +241,15 @@ class Scheduler {
     // Lets PlanMigration and BeginMoves move a VM with local disks. Confirming the move clears it.
     bool disks_moved = false;
 
-    friend bool operator==(const VmOptions&, const VmOptions&) = default;
+    // A template, so that a program's own operator takes precedence instead of being ambiguous.
+    template <class = void>
+    friend bool operator==(const VmOptions& left, const VmOptions& right) {
+      const auto fields = [](const VmOptions& options) {
+        const auto& [a, b, c, d, e, f, g, h] = options;  // fails to compile if one is missing
+        return std::tie(a, b, c, d, e, f, g, h);
+      };
+      return fields(left) == fields(right);
+    }
   };
   absl::Status SetOptions(const PlacedVm& vm, const VmOptions& options);
 

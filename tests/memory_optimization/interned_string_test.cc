@@ -1,0 +1,38 @@
+#include "memory_optimization/interned_string.h"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <ostream>
+#include <sstream>
+
+#include "memory_optimization/interned_constant.h"
+
+namespace blixard::memory {
+namespace {
+
+constexpr InternedString kPrintedZone = kInterned<"north">;
+
+namespace own_printer {
+
+std::ostream& operator<<(std::ostream& out, InternedString string) {
+  return out << '"' << string.view() << '"';
+}
+
+TEST(InternedStringTest, ProgramsOwnPrinterTakesPrecedence) {
+  std::ostringstream out;
+  out << kPrintedZone << ' ' << InternedString();
+  EXPECT_EQ(out.str(), R"("north" "")");
+}
+
+}  // namespace own_printer
+
+TEST(InternedStringTest, PrintingConvertsBothOperands) {
+  std::ostringstream out;
+  std::ref(out) << std::cref(kPrintedZone);
+  EXPECT_EQ(out.str(), "north");
+  EXPECT_EQ(testing::PrintToString(kPrintedZone), "north");
+}
+
+}  // namespace
+}  // namespace blixard::memory
