@@ -27,7 +27,8 @@ using GuardedSet =
 // Elements move when the table grows: keep no pointers to them (StableList, Slab). Tables of text
 // keys are asked with any text type, without building a std::string. The order of elements differs
 // from run to run: it must never enter a log or a digest. Where memory must not run out later,
-// reserve at the start.
+// reserve at the start. clear() keeps the capacity and scans all of it, so its time grows with the
+// table's largest size, not its current one. Assign `{}` to free a table that was once large.
 template <class Key, class Value>
 class FlatMap : public internal::GuardedMap<Key, Value> {
   using Base = internal::GuardedMap<Key, Value>;

@@ -196,7 +196,8 @@ class GuardedTable : private Table {
   void reserve(size_t elements) {
     if (const size_t slots = CapacityFor(elements); slots > capacity()) Rebuild(slots);
   }
-  // Keeps the capacity, unlike Abseil's. Assigning an empty table frees it.
+  // Keeps the capacity, unlike Abseil's, and takes O(capacity()) time even for an empty table.
+  // Assigning `{}` frees the table.
   void clear() { erase(begin(), end()); }
   void swap(GuardedTable& other) noexcept { Table::swap(other); }
 
