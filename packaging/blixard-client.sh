@@ -11,5 +11,6 @@ version=$3
 
 install_client "$tree" "$version" "$built/rpc/cli/blixardctl"
 install_setup "$tree" "$version"
+install_protos "$tree"
 libraries=$(print_depends "$tree")
 echo "$libraries, python3 (>= 3.11), python3-cryptography"

@@ -12,6 +12,7 @@ version=$3
 
 install_client "$tree" "$version" "$built/rpc/cli/blixardctl"
 install_setup "$tree" "$version"
+install_protos "$tree"
 install_programs "$tree" "$version" "$built/rpc/daemon/blixardd"
 install -m 0755 -t "$tree/usr/bin" "$root/packaging/fence/blixard-fence"
 install_manual_page "$tree" "$version" "$root/packaging/fence/blixard-fence" --help

@@ -42,6 +42,13 @@ install_setup() {
   install_manual_page "$1" "$2" "$source/blixard-setup" --help
 }
 
+# install_protos TREE   installs the .proto files of the API. dpkg would refuse the paths that libblixard-dev has.
+install_protos() (
+  target=$1/usr/share/blixard/proto/rpc/proto
+  cd "${BASH_SOURCE[0]%/*}/../rpc/proto" || exit
+  grep -lx 'package blixard\.v1;' ./*.proto | xargs install -D -m 0644 -t "$target"
+)
+
 # print_depends TREE   prints the Debian packages that the programs and the postinst script need.
 print_depends() (
   work=$(mktemp -d)

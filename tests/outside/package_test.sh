@@ -14,6 +14,7 @@ test "$(ls "$TEST_TMPDIR/client/DEBIAN")" = control
 cat >"$TEST_TMPDIR/steps" <<'TEXT'
 apt-get install --yes --no-install-recommends /packages/blixard_*.deb
 test -f /etc/logrotate.d/blixard
+test -f /usr/share/blixard/proto/rpc/proto/placement.proto
 HOME=/root blixard-setup /root/lab --replica a=127.0.0.1
 setpriv --reuid=blixard --regid=blixard --init-groups blixardd serve --config /etc/blixard/blixardd.conf &
 export BLIXARD_ENDPOINTS=127.0.0.1:7000
