@@ -18,6 +18,7 @@ OWNER = "apply/manifest"
 
 class Release040Test(ClusterTest):
     commit = "0d84a3d"
+    placement = "--policy manual --node a"
     newer_flags = ()
 
     @classmethod
@@ -43,7 +44,7 @@ class Release040Test(ClusterTest):
     def test_export_at_a_held_level_is_readable_after_the_rollback(self) -> None:
         self.start_released()
         self.ctl("node register a --vcpu 8 --memory-gib 8")
-        self.ctl("vm create v --vcpu 1 --memory-gib 1 --policy manual --node a")
+        self.ctl(f"vm create v --vcpu 1 --memory-gib 1 {self.placement}")
         self.restart_as(os.environ["BLIXARDD"])
         exports = [self.ctl(f"--timeout 60 export {flags}") for flags in ("", "--output json")]
 
@@ -55,6 +56,7 @@ class Release040Test(ClusterTest):
 
 class Release030Test(Release040Test):
     commit = "9bf1152"
+    placement = ""  # its manifests have no key `node`, which a manual VM needs
 
     def use_released_cli(self) -> None:
         self.start(1)

@@ -8,7 +8,6 @@
 #include "rpc/client/field_levels.h"
 #include "rpc/client/vm_name.h"
 #include "scheduler/model/policies.h"
-#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::rpc::manifest {
@@ -92,7 +91,6 @@ Manifest Export(const LiveObjects& live, const std::string& tenant) {
     if (added.policy() == scheduler::kManualPolicy && !vm.node_name().empty())
       added.set_node(vm.node_name());
     if (vm.status().has_requested_node()) added.set_node(vm.status().requested_node());
-    if (live.level < scheduler::kSafetyLevel) added.clear_node();  // 0.3.0 lacks the key
     if (added.has_template_()) added.set_exported_id(vm.vm_id());
   }
   return manifest;

@@ -44,8 +44,8 @@ struct LiveObjects {
 
 v1::ClusterSettings DefaultSettings();
 
-// Everything, or only the groups and VMs of `tenant`. Omits the keys that are newer than the
-// cluster's feature level, because blixardctl would refuse them after a rollback.
+// Everything, or only the groups and VMs of `tenant`. Omits the settings that are newer than the
+// cluster's feature level: they have their defaults, and an older blixardctl would refuse them.
 Manifest Export(const LiveObjects& live, const std::string& tenant);
 
 }  // namespace blixard::rpc::manifest
