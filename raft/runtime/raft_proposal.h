@@ -18,8 +18,8 @@ struct RaftProposal;
 enum class ProposalEnd {
   kCommitted,  // applied; `outcome` holds what the state machine said
   kRefused,    // never entered the log: this replica does not lead, or stops; send it elsewhere
-  kUnknown,    // entered the log, but leadership was lost before it applied: it may or may not be
-               // executed; retry with the same request id
+  kUnknown,    // entered the log, but the replica lost leadership or stopped before it applied:
+               // it may or may not be executed; retry with the same request id
 };
 
 class ProposalListener {

@@ -126,8 +126,10 @@ class Replica : public MessageReceiver {
   // listener or the state machine (CHECKed).
   virtual bool HandOver(absl::Duration limit) = 0;
 
-  // Answers whatever is open, then ends all threads. Not from a listener, the state machine or
-  // on_failure (CHECKed): they run in the threads it waits for.
+  // Answers whatever is open, then ends all threads. It waits for the entry or snapshot that the
+  // state machine is working on, but not for later entries: their proposals end as kUnknown, and
+  // the next start applies them. Not from a listener, the state machine or on_failure (CHECKed):
+  // they run in the threads it waits for.
   virtual void Stop() = 0;
 
  protected:

@@ -115,7 +115,8 @@ class MultiRaft {
   absl::Status DestroyGroup(raft::ClusterId group);
 
   // Hands over the leadership of all groups at once, for at most an election timeout or 5 s. Then
-  // removes all groups, and ends all threads. Not from a callback.
+  // removes all groups, and ends all threads. It waits for about one entry per apply thread, as
+  // raft::Replica::Stop describes. Not from a callback.
   void Stop();
 
  private:

@@ -74,8 +74,8 @@ class RaftServer {
     return server;
   }
 
-  // Transfers leadership if this replica leads, completes all pending requests, and stops. Not from
-  // a callback of the replica (CHECKed).
+  // Transfers leadership if this replica leads, ends all pending requests, and stops as
+  // raft::Replica::Stop does. Not from a callback of the replica (CHECKed).
   ~RaftServer();
 
   RaftServer(const RaftServer&) = delete;

@@ -201,7 +201,7 @@ absl::Status GroupSet::Destroy(ClusterId id) {
   return destroyed;
 }
 
-void GroupSet::HandOverAll() {
+void GroupSet::HandOverAndStopIdle() {
   const auto since = std::chrono::steady_clock::now();
   std::unique_lock lock(mutex_);
   std::map<ClusterId, std::shared_ptr<Group>> groups = groups_;
@@ -209,6 +209,11 @@ void GroupSet::HandOverAll() {
   std::erase_if(groups, [](const auto& group) { return group.second == nullptr; });
   for (const auto& [id, group] : groups) RunningReplicaOf(*group->member).PrepareToStop();
   for (const auto& [id, group] : groups) RunningReplicaOf(*group->member).AwaitHandOver(since);
+  // Groups that are applying stop last. Each frees a thread, on which the next group would begin an
+  // entry that Stop then has to wait for.
+  for (const auto& [id, group] : groups) {
+    if (!RunningReplicaOf(*group->member).is_applying()) group->member->replica().Stop();
+  }
 }
 
 void GroupSet::Stop() {
@@ -217,7 +222,7 @@ void GroupSet::Stop() {
   std::unique_lock lock(mutex_);
   is_stopped_ = true;
   lock.unlock();
-  HandOverAll();
+  HandOverAndStopIdle();
   lock.lock();
   while (!groups_.empty()) {
     const ClusterId id = groups_.begin()->first;

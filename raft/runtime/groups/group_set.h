@@ -69,7 +69,7 @@ class GroupSet {
       std::function<void(const absl::Status&)> on_failure);
   // Stops the group if it runs, and reserves it. Returns whether it ran.
   bool StopAndReserve(ClusterId id);
-  void HandOverAll();
+  void HandOverAndStopIdle();
   // Ends the adding or removing of a group, which then runs unless it is null.
   void Settle(ClusterId id, std::shared_ptr<Group> group);
 

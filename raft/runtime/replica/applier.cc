@@ -33,16 +33,17 @@ class DroppedOutcomes : public OutcomeSink {
 }  // namespace
 
 void Applier::Run(ApplyTask& task) {
-  if (failure_.ok() && task.restore.has_value()) failure_ = Restore(*task.restore);
+  if (failure_.ok() && !is_stopped_ && task.restore.has_value()) failure_ = Restore(*task.restore);
   // Closing a pruned snapshot frees its blocks, which must not happen on the protocol thread.
   if (task.restore.has_value()) task.restore->data = nullptr;
   for (ApplyItem& item : task.items) {
+    if (is_stopped_) break;
     if (item.entry.type == EntryType::kConfiguration) failure_.Update(FollowLevel(item.entry));
     if (!failure_.ok()) break;
     ApplyOne(item);
   }
   task.status = failure_;
-  if (!failure_.ok()) return;
+  if (!failure_.ok() || is_stopped_) return task.Abandon();
   latencies_.Record(Stage::kApply,
                     {.begin_ns = task.submitted_ns, .end_ns = latencies_.NowNanoseconds()});
   task.applied = last_;

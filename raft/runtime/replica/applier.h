@@ -31,6 +31,9 @@ class Applier {
   // not know) every later one fails.
   void Run(ApplyTask& task);
 
+  // Makes Run abandon its task after the current entry or restore, and all later tasks. Any thread.
+  void Stop() { is_stopped_.store(true); }
+
   // Index of the latest applied entry. Any thread.
   LogIndex applied() const { return {applied_.load(std::memory_order_acquire)}; }
   uint64_t entries_applied() const { return entries_applied_.load(std::memory_order_relaxed); }
@@ -45,6 +48,7 @@ class Applier {
   StageLatencies& latencies_;
   absl::Status failure_;
   EntryId last_;
+  std::atomic<bool> is_stopped_{false};
   std::atomic<uint64_t> applied_;
   std::atomic<uint64_t> entries_applied_{0};
 };

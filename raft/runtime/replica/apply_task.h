@@ -40,6 +40,15 @@ struct ApplyTask {
   EntryId applied;                  // what the state machine holds now
   std::unique_ptr<StateView> view;  // if `freeze`
   absl::Status status;
+  bool is_abandoned = false;  // not finished, so `applied` and `view` are not set
+
+  // Ends the proposals of the items that were not applied.
+  void Abandon() {
+    is_abandoned = true;
+    for (ApplyItem& item : items) {
+      if (item.batch) item.batch->End(ProposalEnd::kUnknown);
+    }
+  }
 
   void Reset() {
     restore.reset();
@@ -49,6 +58,7 @@ struct ApplyTask {
     done = {};
     applied = {};
     view.reset();
+    is_abandoned = false;
     status = absl::OkStatus();
   }
 };

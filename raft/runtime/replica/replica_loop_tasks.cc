@@ -31,7 +31,7 @@ absl::Status ReplicaLoop::Complete(Inbox::Batch& batch) {
   }
   for (std::unique_ptr<ApplyTask>& task : batch.applied) {
     failure.Update(task->status);
-    if (failure.ok()) CompleteApply(*task);
+    if (failure.ok() && !task->is_abandoned) CompleteApply(*task);
     task->Reset();
     --open_applies_;
     stalls_.Finish(StallDetector::Work::kApply);
@@ -134,11 +134,7 @@ void ReplicaLoop::HoldOrReleaseApplies() {
 }
 
 void ReplicaLoop::EndHeldApplies() {
-  for (const std::unique_ptr<ApplyTask>& task : held_applies_) {
-    for (ApplyItem& item : task->items) {
-      if (item.batch) item.batch->End(ProposalEnd::kUnknown);
-    }
-  }
+  for (const std::unique_ptr<ApplyTask>& task : held_applies_) task->Abandon();
   held_applies_.clear();
 }
 

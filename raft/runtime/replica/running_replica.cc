@@ -273,6 +273,7 @@ void RunningReplica::CheckMayWait(const char* call) const {
 
 void RunningReplica::Stop() {
   CheckMayWait("Stop");
+  applier_.Stop();
   std::lock_guard lock(stop_mutex_);
   stopping_.store(true);
   inbox_.Stop();
@@ -391,7 +392,7 @@ absl::Status RunningReplica::SpaceError() const {
                                                    space.wanted_bytes, " required; retry later"));
 }
 
-// What the lanes have is executed first, so that what was committed is answered as such.
+// The lanes finish first, and answer the proposals that they hold.
 void RunningReplica::End() {
   stopping_.store(true);
   leader_.store(0, std::memory_order_release);

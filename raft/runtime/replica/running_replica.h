@@ -88,6 +88,8 @@ class RunningReplica final : public Replica {
 
   // With a SharedRuntime, the replica calls nothing back until it gets a message or this call.
   void StartTicking();
+  // Whether the apply lane occupies a thread.
+  bool is_applying() { return apply_lane_.is_running(); }
   // Starts to hand over leadership, and returns at once.
   void PrepareToStop();
   // Waits until another replica leads or none can, but at most an election timeout from `since`.

@@ -71,6 +71,11 @@ class TaskLane {
     if (is_deferred_.load() && is_deferred_.exchange(false)) job_.Wake();
   }
 
+  bool is_running() {
+    std::lock_guard lock(mutex_);
+    return running_;
+  }
+
   // Executes what was submitted, here if it has not begun.
   void Stop() {
     {
