@@ -176,7 +176,7 @@ absl::StatusOr<SegmentHeader> DecodeSegmentHeader(absl::string_view bytes, uint6
 absl::Status CheckOwner(const SegmentHeader& header, const WalOptions& options) {
   constexpr char kRemedy[] =
       "; the data directory was created with that ID. Correct the ID, or to form a new, empty "
-      "cluster, give every replica a new data directory (blixardd --data-dir)";
+      "cluster, give every replica a new data directory";
   if (header.cluster != options.cluster) {
     return absl::FailedPreconditionError(
         absl::StrCat("cluster id: want ", static_cast<uint64_t>(options.cluster), ", got ",

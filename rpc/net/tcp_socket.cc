@@ -83,7 +83,11 @@ absl::StatusOr<TcpSocket> TcpSocket::Listen(const SocketAddress& address, Port p
       return socket;
     }
   }
-  return absl::ErrnoToStatus(errno, absl::StrCat(ToString(address), ": listen"));
+  const int error = errno;
+  const absl::Status status =
+      absl::ErrnoToStatus(error, absl::StrCat(ToString(address), ": listen"));
+  // Abseil reports an address that this machine does not have as kAlreadyExists.
+  return error == EADDRNOTAVAIL ? absl::FailedPreconditionError(status.message()) : status;
 }
 
 absl::StatusOr<TcpSocket> TcpSocket::Connect(const SocketAddress& address) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "rpc/net/host_port.h"
 
 namespace blixard::rpc {
 
@@ -21,6 +22,13 @@ absl::Status RaftServer::Complete(RaftServerOptions& options) {
   }
   if (!options.join && config.voters.empty()) {
     for (const auto& [id, address] : options.peers) config.voters.push_back(id);
+  }
+  // A replica that joins may have taken over the address of a member that is gone.
+  for (const auto& [id, address] : options.peers) {
+    if (options.join || id == options.id || !AreOnePlace(address, options.peers.at(options.id)))
+      continue;
+    return absl::InvalidArgumentError(absl::StrCat("peer ", static_cast<uint64_t>(id), ": address ",
+                                                   address, " is already used by this replica"));
   }
   if (config.cluster == raft::ClusterId{0}) config.cluster = raft::ClusterId{1};
   config.id = options.id;

@@ -27,7 +27,7 @@ struct RaftServerOptions {
   raft::ReplicaId id = raft::kNoReplica;
   // The host:port of each replica, including this one, which listens there. Unless `join` or
   // `config.voters` is set, an empty directory records them as the group's initial voters, so all
-  // of those need the same list.
+  // of those need the same list. Only a founder's own entry may differ, e.g. 0.0.0.0:PORT.
   std::map<raft::ReplicaId, std::string> peers{};
   std::string directory{};  // for this replica's log and snapshots; created if missing
   bool join = false;        // waits to be added to a running group, instead of founding one

@@ -27,7 +27,7 @@ void MemberWarnings::Tick() {
   if (HasBegun(bootstraps_alone_ && has_others, could_split_)) {
     WarnOfMember(node_, node_.id(),
                  "is configured as the only initial voter, but has peers; on an empty disk it "
-                 "would bootstrap a second cluster. Configure no initial voters (blixardd --join)");
+                 "would bootstrap a second cluster. Configure it to join, with no initial voters");
   }
   if (HasBegun(node_.LostData(), has_lost_data_)) {
     WarnOfMember(node_, node_.id(),

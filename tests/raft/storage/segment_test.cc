@@ -85,7 +85,7 @@ TEST(SegmentTest, HeaderOfAnotherLogIsRefused) {
   other_replica.replica = ReplicaId{23};
   const std::string remedy =
       "; the data directory was created with that ID. Correct the ID, or to form a new, empty "
-      "cluster, give every replica a new data directory (blixardd --data-dir)";
+      "cluster, give every replica a new data directory";
   EXPECT_THAT(CheckOwner(kHeader, Options()), IsOk());
   EXPECT_THAT(CheckOwner(kHeader, other_cluster), StatusIs(absl::StatusCode::kFailedPrecondition,
                                                            "cluster id: want 12, got 11" + remedy));

@@ -2,9 +2,12 @@
 
 #include <gtest/gtest.h>
 #include <netdb.h>
+#include <sched.h>
 
 #include <map>
+#include <optional>
 #include <string>
+#include <thread>
 
 #include "absl/status/status.h"
 #include "rpc/net/socket_address.h"
@@ -38,6 +41,17 @@ TEST(WhereToListenTest, WhoSaysLoopbackMeansIt) {
        {"localhost:7001", "a.localhost:7001", "127.0.0.1:7001", "[::1]:7001"}) {
     EXPECT_EQ(WhereToListen(own, kTwoMachines, To("127.0.0.1:7001")), own);
   }
+}
+
+// A new network namespace has no address, not even on loopback.
+TEST(TcpSocketListenTest, AddressThatIsNotLocalIsAFailedPrecondition) {
+  std::optional<absl::Status> status;
+  std::thread([&] {
+    if (unshare(CLONE_NEWNET) == 0) status = TcpSocket::Listen("[::1]:0").status();
+  }).join();
+  if (!status.has_value() || absl::IsUnimplemented(*status))
+    GTEST_SKIP() << "needs a network namespace and IPv6";
+  EXPECT_EQ(status->code(), absl::StatusCode::kFailedPrecondition) << *status;
 }
 
 TEST(ListenOnAllTest, EveryAddressIncludesIpv4) {

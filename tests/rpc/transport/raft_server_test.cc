@@ -149,6 +149,14 @@ TEST_F(RaftServerTest, JoiningReplicaWaitsToBeAdded) {
   EXPECT_EQ(Read(2), 1);
 }
 
+TEST_F(RaftServerTest, JoiningReplicaMayTakeOverTheAddressOfAPeer) {
+  RaftServerOptions options = Options(1);
+  options.join = true;
+  options.peers[raft::ReplicaId{2}] = options.peers[options.id];
+  RequestCounter state;
+  EXPECT_EQ(RaftServer::Start(options, state).status(), absl::OkStatus());
+}
+
 TEST_F(RaftServerTest, FailedStartLeavesNoFilesAndFreesThePort) {
   RequestCounter state;
   const auto status_after = [&](const std::function<void(RaftServerOptions&)>& change) {
@@ -163,6 +171,8 @@ TEST_F(RaftServerTest, FailedStartLeavesNoFilesAndFreesThePort) {
   EXPECT_TRUE(absl::IsInvalidArgument(status_after([](auto& o) { o.config.election_ticks = 0; })));
   EXPECT_TRUE(absl::IsInvalidArgument(
       status_after([](auto& o) { o.join = true, o.config.voters = {o.id}; })));
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      status_after([](auto& o) { o.peers[raft::ReplicaId{2}] = o.peers[o.id]; })));
   EXPECT_TRUE(std::filesystem::is_empty(directory_.path()));
   Start(Options(1));
   EXPECT_FALSE(status_after([](auto& o) { o.directory += "-other"; }).ok()) << "the port is taken";
