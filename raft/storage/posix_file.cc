@@ -25,6 +25,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "raft/storage/descriptor_shortage.h"
 
 namespace blixard::raft {
 namespace {
@@ -35,6 +36,12 @@ absl::Status SystemError(int error, absl::string_view path, absl::string_view op
   absl::Status status = absl::ErrnoToStatus(error, absl::StrCat(path, ": ", operation));
   if (!absl::IsResourceExhausted(status) || error == ENOSPC || error == EDQUOT) return status;
   return absl::InternalError(status.message());
+}
+
+// Only an open reports a shortage, so that a failed sync is never retried.
+absl::Status OpenError(int error, absl::string_view path, absl::string_view operation) {
+  const absl::Status status = SystemError(error, path, operation);
+  return error == EMFILE || error == ENFILE ? DescriptorShortageError(status.message()) : status;
 }
 
 // Owns one descriptor.
@@ -61,7 +68,7 @@ absl::StatusOr<Descriptor> OpenDescriptor(const std::string& path, int flags) {
   do {
     fd = open(path.c_str(), flags | O_CLOEXEC, kFileMode);
   } while (fd < 0 && errno == EINTR);
-  if (fd < 0) return SystemError(errno, path, "open");
+  if (fd < 0) return OpenError(errno, path, "open");
   return Descriptor(fd);
 }
 
@@ -221,11 +228,22 @@ class PosixFile final : public File {
 
   // Some file systems cannot (tmpfs before Linux 6.6), and then every write is an ordinary one.
   bool EnterDirectMode() {
-    if (supports_direct_ && !is_direct_)
-      supports_direct_ = Reopen(O_WRONLY | O_DIRECT | O_DSYNC).ok();
-    return supports_direct_;
+    if (supports_direct_ && !is_direct_) {
+      const absl::Status reopened = Reopen(O_RDWR | O_DIRECT | O_DSYNC);
+      supports_direct_ = reopened.ok() || IsDescriptorShortage(reopened);
+    }
+    return supports_direct_ && is_direct_;
   }
-  absl::Status LeaveDirectMode() { return is_direct_ ? Reopen(O_RDWR) : absl::OkStatus(); }
+
+  // An open file must work without a free descriptor. fcntl needs none, but cannot clear O_DSYNC,
+  // which makes later writes slower.
+  absl::Status LeaveDirectMode() {
+    absl::Status reopened = is_direct_ ? Reopen(O_RDWR) : absl::OkStatus();
+    if (!IsDescriptorShortage(reopened)) return reopened;
+    if (fcntl(fd_.get(), F_SETFL, 0) != 0) return SystemError(errno, path_, "fcntl");
+    is_direct_ = false;
+    return absl::OkStatus();
+  }
 
   Descriptor fd_;
   const std::string path_;
@@ -287,7 +305,7 @@ absl::StatusOr<std::unique_ptr<File>> PosixFileSystem::Open(const std::string& p
 
 absl::StatusOr<std::vector<std::string>> PosixFileSystem::List(const std::string& directory) {
   DIR* stream = opendir(directory.c_str());
-  if (stream == nullptr) return SystemError(errno, directory, "open directory");
+  if (stream == nullptr) return OpenError(errno, directory, "open directory");
   const absl::Cleanup close_stream = [stream] { closedir(stream); };
   std::vector<std::string> names;
   errno = 0;  // the only way to tell the end from an error

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "raft/storage/descriptor_shortage.h"
 
 namespace blixard::raft {
 
@@ -109,24 +110,22 @@ absl::Status SegmentSupply::Recycle(uint64_t sequence) {
   const std::string from = SegmentPath(options_, sequence);
   const std::string to = PathOf(FreeSegmentName(next_number_));
   absl::StatusOr<std::unique_ptr<File>> file = files_.Open(from, OpenMode::kExisting);
+  if (IsDescriptorShortage(file.status())) return files_.Remove(from);
   if (!file.ok()) return file.status();
   const absl::StatusOr<uint64_t> size = (*file)->Size();
   if (!size.ok()) return size.status();
   if (*size != bytes_) return files_.Remove(from);
   ++next_number_;
   absl::Status status = files_.Rename({.from = from, .to = to});
-  // Synced before anybody writes into it: under its old name it must never hold anything new.
-  if (status.ok()) status = files_.SyncDirectory(options_.directory);
   if (!status.ok()) return status;
-  AddReady({.file = *std::move(file), .path = to, .origin = SegmentOrigin::kRecycled});
-  return absl::OkStatus();
+  return AddRenamed({.file = *std::move(file), .path = to, .origin = SegmentOrigin::kRecycled});
 }
 
 absl::Status SegmentSupply::Fill() {
   absl::Status status = unfinished_.file == nullptr ? BeginFile() : absl::OkStatus();
   if (status.ok()) status = FillPiece();
   if (status.ok() && unfinished_.filled == bytes_) status = FinishFile();
-  if (!status.ok()) Abandon();
+  if (!status.ok() && unfinished_.file != nullptr) Abandon();
   return status;
 }
 
@@ -153,9 +152,18 @@ absl::Status SegmentSupply::FinishFile() {
   const RenamePaths paths = {.from = PathOf(UnfinishedSegmentName(unfinished_.number)),
                              .to = PathOf(FreeSegmentName(unfinished_.number))};
   absl::Status status = files_.Rename(paths);
-  if (status.ok()) status = files_.SyncDirectory(options_.directory);
   if (!status.ok()) return status;
-  AddReady({.file = std::move(unfinished_.file), .path = paths.to});
+  return AddRenamed({.file = std::move(unfinished_.file), .path = paths.to});
+}
+
+// The name is synced before any write: under its old name, the file must never hold new frames.
+// Without a free descriptor, the file is closed to free one, and OpenReady syncs the name.
+absl::Status SegmentSupply::AddRenamed(FreeSegment segment) {
+  absl::Status synced = files_.SyncDirectory(options_.directory);
+  if (!synced.ok() && !IsDescriptorShortage(synced)) return synced;
+  segment.has_durable_name = synced.ok();
+  if (!synced.ok()) segment.file = nullptr;
+  AddReady(std::move(segment));
   return absl::OkStatus();
 }
 
@@ -179,6 +187,13 @@ absl::Status SegmentSupply::OpenReady(size_t count) {
     FreeSegment& segment = ready_[i];
     lock.unlock();
     if (segment.file != nullptr) continue;
+    if (!segment.has_durable_name) {
+      // A failed sync is final even on a full disk.
+      const absl::Status synced = files_.SyncDirectory(options_.directory);
+      if (!synced.ok())
+        return absl::IsResourceExhausted(synced) ? absl::InternalError(synced.message()) : synced;
+      segment.has_durable_name = true;
+    }
     absl::StatusOr<std::unique_ptr<File>> file = files_.Open(segment.path, OpenMode::kExisting);
     if (!file.ok()) return file.status();
     segment.file = *std::move(file);

@@ -20,11 +20,12 @@
 
 namespace blixard::raft {
 
-// A file of a segment's size, durable under its name.
+// A file of a segment's size. After Ensure, it is open and durable under its name.
 struct FreeSegment {
   std::unique_ptr<File> file;  // a growing log, one of many, opens it only when it needs it
   std::string path;
   SegmentOrigin origin = SegmentOrigin::kFresh;
+  bool has_durable_name = true;
 };
 
 // A file is filled once and then used again and again: a segment that is not needed any more
@@ -87,6 +88,7 @@ class SegmentSupply {
   absl::Status BeginFile();
   absl::Status FillPiece();
   absl::Status FinishFile();
+  absl::Status AddRenamed(FreeSegment segment);
   void Abandon();
   absl::Status Make(size_t count);
   absl::Status OpenReady(size_t count);

@@ -10,6 +10,7 @@
 #include "raft/core/checksum.h"
 #include "raft/core/configuration_codec.h"
 #include "raft/core/snapshot_meta.h"
+#include "raft/storage/descriptor_shortage.h"
 
 namespace blixard::raft {
 
@@ -77,6 +78,8 @@ void SnapshotReceiver::Begin(const SnapshotChunk& chunk) {
   }
   absl::StatusOr<std::unique_ptr<SnapshotWriter>> writer =
       store_.Create({.last = chunk.snapshot, .configuration = *std::move(configuration)});
+  LOG_IF(WARNING, IsDescriptorShortage(writer.status()))
+      << "cannot receive a snapshot yet: " << writer.status().message();
   if (!writer.ok()) return Answer(SnapshotAckKind::kRefused, 0);
   writer_ = *std::move(writer);
   stream_bytes_ = chunk.stream_bytes;

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "raft/core/configuration.h"
+#include "raft/storage/descriptor_shortage.h"
 #include "raft/storage/directory_path.h"
 #include "raft/storage/snapshot_directory.h"
 #include "raft/storage/snapshot_format.h"
@@ -208,6 +209,10 @@ absl::Status SnapshotStore::Insert(const std::string& path, const SnapshotMeta& 
   absl::Status status = files_.Rename({.from = path, .to = PathOf(SnapshotFileName(meta.last))});
   if (!status.ok()) return status;
   const absl::Status synced = files_.SyncDirectory(options_.directory);
+  if (IsDescriptorShortage(synced)) {
+    Withdraw(meta.last);
+    return synced;
+  }
   std::unique_lock lock(mutex_);
   // Final whatever it says, as every failed sync.
   status_.Update(synced);
@@ -225,6 +230,14 @@ absl::Status SnapshotStore::Insert(const std::string& path, const SnapshotMeta& 
   lock.unlock();
   status = SetAsideUnreadable(meta.last);
   return status.ok() ? Prune() : status;
+}
+
+// Removes a snapshot whose name was not synced, because nothing would prune it. One that has
+// overwritten a known snapshot of the same entry stays in its place.
+void SnapshotStore::Withdraw(const EntryId& last) {
+  const auto is_same = [&](const auto& known) { return known.last == last; };
+  if (std::ranges::any_of(kept_, is_same) || std::ranges::any_of(unreadable_, is_same)) return;
+  files_.Remove(PathOf(SnapshotFileName(last))).IgnoreError();  // else the next Open adopts it
 }
 
 // The renames need no sync: a file that comes back after a crash is older than its replacement.
@@ -281,6 +294,7 @@ void SnapshotStore::Abandon(const std::string& path, const absl::Status& failure
 }
 
 absl::Status SnapshotStore::Keep(absl::Status status) {
+  if (IsDescriptorShortage(status)) return status;
   const std::lock_guard lock(mutex_);
   if (!absl::IsResourceExhausted(status)) status_.Update(status);
   return status;

@@ -35,7 +35,8 @@ struct SnapshotStoreOptions {
 };
 
 // Thread-safe; writers and readers are each for one thread at a time. After an error of the disk
-// other than kResourceExhausted every change gives that error: the owner stops.
+// other than kResourceExhausted or a shortage of file descriptors, every change gives that error:
+// the owner stops.
 class SnapshotStore {
  public:
   static constexpr size_t kKept = 2;
@@ -104,6 +105,7 @@ class SnapshotStore {
   absl::Status SetAside(size_t place, const absl::Status& reason);
   absl::Status Adopt(const std::string& path, const SnapshotMeta& meta);
   absl::Status Insert(const std::string& path, const SnapshotMeta& meta);
+  void Withdraw(const EntryId& last);
   absl::Status SetAsideUnreadable(const EntryId& replacement);
   absl::Status RenameToDamaged(const EntryId& last);
   absl::Status Prune();

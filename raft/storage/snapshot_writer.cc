@@ -142,7 +142,8 @@ absl::Status SnapshotWriter::Commit() {
   }
   const absl::StatusOr<size_t> written = WriteSome(pending_bytes_);
   if (!written.ok()) return written.status();
-  absl::Status status = Sync();
+  absl::Status status = file_ != nullptr ? Sync() : absl::OkStatus();
+  file_.reset();  // frees a descriptor for the sync of the directory
   if (status.ok()) status = Keep(place_.adopt());
   committed_ = status.ok();
   return status;

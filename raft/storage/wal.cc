@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "raft/storage/descriptor_shortage.h"
 #include "raft/storage/directory_path.h"
 #include "raft/storage/founding_mark_file.h"
 #include "raft/storage/wal_recovery.h"
@@ -265,8 +266,9 @@ absl::Status Wal::AppendEntry(const Entry& entry) {
 }
 
 absl::Status Wal::MakeRoom(uint64_t frame_bytes) {
-  if (durable_ + pending_ + frame_bytes <= capacity_) return absl::OkStatus();
-  absl::Status status = WritePending();
+  absl::Status status = SyncSegmentName();
+  if (!status.ok() || durable_ + pending_ + frame_bytes <= capacity_) return status;
+  status = WritePending();
   return status.ok() ? StartSegment(sequence_ + 1) : status;
 }
 
@@ -294,7 +296,6 @@ absl::Status Wal::StartSegment(uint64_t sequence) {
   if (status.ok()) {
     status = files_.Rename({.from = segment.path, .to = SegmentPath(options_, sequence)});
   }
-  if (status.ok()) status = files_.SyncDirectory(options_.directory);
   if (!status.ok()) return status;
   if (sequence_ > 0) retained_.Close(sequence_, last_.index);
   if (segment.origin == SegmentOrigin::kRecycled) Add(recycled_, 1);
@@ -302,6 +303,16 @@ absl::Status Wal::StartSegment(uint64_t sequence) {
   sequence_ = sequence;
   durable_ = kSegmentHeaderBytes;
   Add(bytes_, kSegmentHeaderBytes);
+  has_durable_name_ = false;
+  return SyncSegmentName();  // the previous segment has just freed a descriptor for it
+}
+
+// A step of its own, because it is retried if the directory cannot be opened.
+absl::Status Wal::SyncSegmentName() {
+  if (has_durable_name_) return absl::OkStatus();
+  absl::Status status = files_.SyncDirectory(options_.directory);
+  if (!status.ok()) return status;
+  has_durable_name_ = true;
   GiveUpSegments();
   return absl::OkStatus();
 }
@@ -388,6 +399,7 @@ void Wal::GiveUpSegments() {
 }
 
 absl::Status Wal::Latch(absl::Status status) {
+  if (IsDescriptorShortage(status)) return status;
   status = Final(std::move(status));
   if (!status.ok()) {
     failure_ = status;

@@ -35,6 +35,9 @@ struct WalRecovery;
 // is locked against every other opener. Append and Sync allocate nothing, except when a segment is
 // full and the next one is begun: that Append syncs and renames a file, and makes it only if
 // PrepareStep has not. Destroying a Wal drops what was not synced.
+//
+// A call that fails because PosixFileSystem has no free descriptor (kInternal) is not final: repeat
+// it before any other change. An Append may have taken its first steps, which the repeat replaces.
 class Wal final : public LogStorage {
  public:
   // Makes the directory (not its parents) when there is none; a relative one is looked up now, and
@@ -101,6 +104,7 @@ class Wal final : public LogStorage {
   char* Reserve(uint64_t frame_bytes);
   absl::Status StartSegment(uint64_t sequence);
   absl::Status WriteHeader(const FreeSegment& segment, const SegmentHeader& header);
+  absl::Status SyncSegmentName();
   absl::Status WritePending();
   absl::Status WriteBlocks();
   void GiveUpSegments();
@@ -122,6 +126,7 @@ class Wal final : public LogStorage {
   uint64_t pending_ = 0;
   uint64_t capacity_ = 0;
   Blocks buffer_;
+  bool has_durable_name_ = true;  // until it has, the segment takes no frame
 
   // The log as it is when all that was appended is durable.
   HardState hard_state_;

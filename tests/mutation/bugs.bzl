@@ -492,8 +492,8 @@ BUGS = [
         edits = [
             (
                 "raft/storage:wal.cc",
-                "if (status.ok()) status = files_.SyncDirectory(options_.directory);",
-                "if (status.ok() && !BUG) status = files_.SyncDirectory(options_.directory);",
+                "absl::Status status = files_.SyncDirectory(options_.directory);",
+                "absl::Status status = BUG ? absl::OkStatus() : files_.SyncDirectory(options_.directory);",
             ),
         ],
     ),

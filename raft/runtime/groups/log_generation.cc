@@ -85,9 +85,9 @@ absl::StatusOr<uint64_t> ReadLogGeneration(FileSystem& files, const std::string&
 absl::Status WriteLogGeneration(FileSystem& files, const std::string& directory,
                                 uint64_t generation) {
   const std::string log = directory + "/wal";
-  const auto file =
-      files.Open(absl::StrCat(log, "/", kGenerationPrefix, generation), OpenMode::kCreate);
-  return file.ok() ? files.SyncDirectory(log) : file.status();
+  const absl::Status created =
+      files.Open(absl::StrCat(log, "/", kGenerationPrefix, generation), OpenMode::kCreate).status();
+  return created.ok() ? files.SyncDirectory(log) : created;
 }
 
 absl::StatusOr<bool> HasSnapshotFile(FileSystem& files, const std::string& directory) {

@@ -37,6 +37,7 @@ struct AppendTask {
   uint64_t stored_ns = 0;     // set by the LogWriter
   bool taken = false;         // the storage has it; LogWriter's own
   absl::Status status;        // set by the LogWriter
+  bool is_abandoned = false;  // not stored, because the replica stops; `status` does not count
 
   absl::Span<const Message> promises_to_send() const {
     return absl::MakeConstSpan(promises.data(), promise_count);
@@ -52,6 +53,7 @@ struct AppendTask {
     for (size_t i = 0; i < promise_count; ++i) promises[i].Reset();
     promise_count = 0;
     taken = false;
+    is_abandoned = false;
     status = absl::OkStatus();
   }
 };

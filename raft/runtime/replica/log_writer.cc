@@ -2,6 +2,8 @@
 
 #include <glog/logging.h>
 
+#include "raft/storage/descriptor_shortage.h"
+
 namespace blixard::raft {
 namespace {
 
@@ -15,13 +17,15 @@ LogWriter::Outcome LogWriter::Write(absl::Span<const std::unique_ptr<AppendTask>
   is_quick_.store(latencies_.NowNanoseconds() < begun_ns + kQuickNs, std::memory_order_relaxed);
   if (absl::IsResourceExhausted(stored)) return Outcome::kDiskFull;
   if (stored.ok()) SendPromises(tasks);
+  const bool waits = IsDescriptorShortage(stored);
   const uint64_t now_ns = latencies_.NowNanoseconds();
   for (const std::unique_ptr<AppendTask>& task : tasks) {
     task->status = stored;
     task->stored_ns = now_ns;
-    latencies_.Record(Stage::kStore, {.begin_ns = task->submitted_ns, .end_ns = now_ns});
+    if (!waits)
+      latencies_.Record(Stage::kStore, {.begin_ns = task->submitted_ns, .end_ns = now_ns});
   }
-  return Outcome::kDone;
+  return waits ? Outcome::kNoDescriptor : Outcome::kDone;
 }
 
 absl::Status LogWriter::Store(absl::Span<const std::unique_ptr<AppendTask>> tasks) {

@@ -25,6 +25,7 @@ class LogWriter {
     kDone,      // every task has its status
     kDiskFull,  // there is no room for some of them: nothing is promised, and nothing harmed; call
                 // again with the same tasks, in the same order, when space may have returned
+    kNoDescriptor,  // likewise, but a file could not be opened; every task's `status` says which
   };
 
   // Stores the tasks in order and sends their promises, then sets `status` of each. Once one has

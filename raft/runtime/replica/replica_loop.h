@@ -200,6 +200,7 @@ class ReplicaLoop {
   LogIndex snapshot_asked_at_;  // and with it
   uint64_t snapshot_asked_bytes_ = 0;
   bool snapshot_under_way_ = false;
+  bool retries_snapshot_ = false;  // the last one found no free descriptor
   bool opening_snapshot_ = false;  // a SnapshotTask::Kind::kOpen is in flight
   uint32_t ticks_since_compaction_ = 0;
   EntryId compacted_;         // up to here the log on disk was given up

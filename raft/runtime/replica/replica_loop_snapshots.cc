@@ -9,6 +9,7 @@
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/configuration_codec.h"
 #include "raft/runtime/replica/replica_loop.h"
+#include "raft/storage/descriptor_shortage.h"
 
 namespace blixard::raft {
 
@@ -54,7 +55,9 @@ void ReplicaLoop::StepSnapshot(Message& message) {
 }
 
 void ReplicaLoop::StepOpenedSnapshot(Message& message, OpenedSnapshot opened) {
-  if (absl::IsNotFound(opened.data.status())) return;
+  const absl::Status& error = opened.data.status();
+  LOG_IF(WARNING, IsDescriptorShortage(error)) << "cannot install a snapshot yet: " << error;
+  if (absl::IsNotFound(error) || IsDescriptorShortage(error)) return;  // the leader repeats it
   const EntryId before = node_->snapshot().last;
   const absl::Status taken = node_->Step(message);
   LOG_IF(WARNING, !taken.ok()) << "dropped a snapshot: " << taken;
@@ -73,12 +76,14 @@ OpenedSnapshot ReplicaLoop::TakeOpened(const EntryId& last) {
 void ReplicaLoop::SubmitSnapshot(ApplyTask& task) {
   task.freeze = true;
   snapshot_under_way_ = true;
+  retries_snapshot_ = false;
   snapshot_asked_at_ = submitted_.index;
   snapshot_asked_bytes_ = log_bytes_.total();
 }
 
-// A full disk, or a state machine that cannot write its picture, puts snapshots off; any other
-// error of their disk stays in the store, and no snapshot would ever be written or received again.
+// A full disk, a shortage of descriptors, or a state machine that cannot write its view puts
+// snapshots off. Any other error of their disk stays in the store, and no snapshot would ever be
+// written or received again.
 absl::Status ReplicaLoop::CheckSnapshots(const SnapshotEvents& events) const {
   for (const SnapshotEvent& event : events) {
     if (event.kind != SnapshotEvent::Kind::kNotWritten) continue;
@@ -131,6 +136,7 @@ void ReplicaLoop::OnWritten(const SnapshotEvent& event) {
 void ReplicaLoop::OnNotWritten(const SnapshotEvent& event) {
   ++snapshot_counters_.failed;
   snapshot_under_way_ = false;  // the next one is due after as many entries again
+  retries_snapshot_ = IsDescriptorShortage(event.status) && event.meta.last.index > LogIndex{0};
   LOG(WARNING) << "cannot take a snapshot at index " << event.meta.last.index << ": "
                << event.status;
   // A peer is waiting for a snapshot, and only another leader has one.
@@ -174,9 +180,9 @@ void ReplicaLoop::CompactLog() {
   if (snapshots_ == nullptr) return;
   AdoptSnapshot();  // perhaps the one that was wanted
   const bool is_over_limit = log_limit_ != UINT64_MAX && SnapshotIsDue();
-  if ((node_->WantsNewerSnapshot() || SnapshotIsLost() || is_over_limit) && !snapshot_under_way_) {
-    SubmitSnapshot(NewApply());
-  }
+  const bool is_wanted =
+      node_->WantsNewerSnapshot() || SnapshotIsLost() || is_over_limit || retries_snapshot_;
+  if (is_wanted && !snapshot_under_way_) SubmitSnapshot(NewApply());
   const EntryId snapshot = node_->snapshot().last;
   const LogIndex first = node_->log().first_index();
   if (snapshot.index < first) return;

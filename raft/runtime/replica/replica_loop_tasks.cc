@@ -22,8 +22,8 @@ std::unique_ptr<Task> TakeSpare(std::vector<std::unique_ptr<Task>>& spare) {
 absl::Status ReplicaLoop::Complete(Inbox::Batch& batch) {
   absl::Status failure = failure_;
   for (std::unique_ptr<AppendTask>& task : batch.appended) {
-    failure.Update(task->status);
-    if (failure.ok()) CompleteAppend(*task);
+    if (!task->is_abandoned) failure.Update(task->status);
+    if (failure.ok() && !task->is_abandoned) CompleteAppend(*task);
     task->Reset();
     --open_appends_;
     stalls_.Finish(StallDetector::Work::kWrite);

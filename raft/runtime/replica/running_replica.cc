@@ -318,7 +318,7 @@ absl::Status RunningReplica::TendAfterTick() {
   if (absl::Status checked = disk_.Tick(loop_.stalls()); !checked.ok()) return checked;
   // A full disk responds, is reported as full, and is not cured by a restart.
   if (found_disk_full_.exchange(false)) loop_.stalls().ResetAge(StallDetector::Work::kWrite);
-  loop_.succession().set_lacks_space(disk_.space_is_low() || is_disk_full_.load());
+  loop_.succession().set_lacks_space(disk_.space_is_low() || log_waits_.load());
   storage_lane_.Resume();
   pace_.Tick();
   if (saver_lane_ != nullptr) saver_lane_->Resume();
@@ -368,21 +368,26 @@ void RunningReplica::SaveSnapshots(SnapshotTasks& tasks) {
   }
 }
 
-// While the disk is full the replica goes on without its log: it stays readable and up.
-// The write is retried at each tick.
+// Without disk space or a free descriptor, the replica goes on without its log: it stays readable
+// and up. The write is retried at each tick.
 void RunningReplica::WriteOrDefer(AppendTasks& tasks) {
+  using enum LogWriter::Outcome;
   const ReplicaDuty duty(this, ReplicaDuty::Kind::kTasks);
-  const bool is_full = !log_is_given_up_ && writer_.Write(tasks) == LogWriter::Outcome::kDiskFull;
-  is_disk_full_.store(is_full, std::memory_order_relaxed);
-  if (is_full) {
+  const LogWriter::Outcome outcome = log_is_given_up_ ? kDone : writer_.Write(tasks);
+  const bool has_waited = log_waits_.exchange(outcome != kDone, std::memory_order_relaxed);
+  if (outcome == kDiskFull) {
     LOG_EVERY_N(WARNING, 100) << "the disk of the log is full; waiting for space";
     found_disk_full_.store(true);
+  }
+  LOG_IF(WARNING, outcome == kNoDescriptor && !has_waited)
+      << "the log is waiting for a free file descriptor: " << tasks.front()->status.message();
+  if (outcome != kDone) {
     log_is_given_up_ = stopping_.load();
     if (!log_is_given_up_) storage_lane_.Defer();
   }
   // What comes after a batch that was given up would leave a hole, should there be room again.
   if (!log_is_given_up_) return;
-  for (std::unique_ptr<AppendTask>& task : tasks) task->status = SpaceError();
+  for (std::unique_ptr<AppendTask>& task : tasks) task->is_abandoned = true;
 }
 
 absl::Status RunningReplica::SpaceError() const {

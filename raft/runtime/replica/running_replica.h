@@ -177,11 +177,11 @@ class RunningReplica final : public Replica {
   std::atomic<uint64_t> dropped_queue_full_{0};  // messages of peers
   std::atomic<uint64_t> dropped_no_memory_{0};   // the same
   std::atomic<bool> found_disk_full_{false};     // by a write since the last tick
-  std::atomic<bool> is_disk_full_{false};        // as of the last write
+  std::atomic<bool> log_waits_{false};           // for space or a descriptor, as of the last write
   std::atomic<bool> prepares_to_stop_{false};
   std::atomic<bool> is_ready_to_stop_{false};
   std::atomic<bool> stopping_{false};
-  bool log_is_given_up_ = false;  // the storage lane only: stopped while the disk was full
+  bool log_is_given_up_ = false;  // the storage lane only: stopped while the log waited
 
   std::mutex status_mutex_;
   // All guarded by status_mutex_.

@@ -107,7 +107,7 @@ bool RunningReplica::Dispatch(Inbox::Batch& batch) {
   AppendTasks& appends = loop_.appends();
   if (!appends.empty()) {
     const auto write = [this](AppendTasks& tasks) {
-      return writer_.Write(tasks) == LogWriter::Outcome::kDone;
+      return !log_is_given_up_ && writer_.Write(tasks) == LogWriter::Outcome::kDone;
     };
     const bool is_spared = !inbox_.busy() && loop_.appends_are_alone() && writer_.is_quick();
     const bool holds_up_sends = loop_.node().role() == Role::kLeader && !IsSmall(appends);

@@ -216,9 +216,10 @@ void Succession::Decide() {
       reason == TransferReason::kStopping || reviews_without_space_ > kPatientReviews;
   if (successor == kNoReplica && is_urgent) successor = FindSilentVoter();
   if (!node_.IsReplicatingVoter(successor) || !TransferTo(successor).ok()) return;
+  const char* const lack = Describe().spare_bytes > 0 ? "cannot write the log" : "low disk space";
   LOG_IF(WARNING, reason == TransferReason::kNoSpace || reason == TransferReason::kSlowDisk)
       << "replica " << node_.id() << " of cluster " << node_.config().cluster << ": "
-      << (reason == TransferReason::kNoSpace ? "low disk space" : "slow disk")
+      << (reason == TransferReason::kNoSpace ? lack : "slow disk")
       << ", transferring leadership to replica " << successor;
 }
 

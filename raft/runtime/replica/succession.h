@@ -50,6 +50,7 @@ class Succession {
   }
   // Call it whenever the node's term, role or leader has changed.
   void OnLeadershipChange();
+  // Also set while the log waits for a file descriptor.
   void set_lacks_space(bool lacks_space) { lacks_space_ = lacks_space; }
   void set_stalled(bool is_stalled) { is_stalled_ = is_stalled; }
 

@@ -24,6 +24,7 @@
 #include "raft/runtime/blocking_calls.h"
 #include "raft/runtime/local_transport.h"
 #include "raft/runtime/string_state_machine.h"
+#include "tests/raft/runtime/log_lines.h"
 #include "tests/raft/runtime/replica_group.h"
 #include "tests/raft/runtime/stateless_machine.h"
 #include "tests/raft/storage/volatile_directory.h"
@@ -46,28 +47,6 @@ class Text : public StringStateMachine {
   }
 
   std::string text_;
-};
-
-// What the process writes to its log meanwhile.
-class LogLines : public google::LogSink {
- public:
-  LogLines() { google::AddLogSink(this); }
-  ~LogLines() override { google::RemoveLogSink(this); }
-
-  std::string text() const {
-    const std::lock_guard lock(mutex_);
-    return text_;
-  }
-
- private:
-  void send(google::LogSeverity, const char*, const char*, int, const struct ::tm*,
-            const char* message, size_t length) override {
-    const std::lock_guard lock(mutex_);
-    text_.append(message, length).append("\n");
-  }
-
-  mutable std::mutex mutex_;
-  std::string text_;  // guarded by mutex_
 };
 
 class ReplicaOnDiskTest : public ::testing::Test {

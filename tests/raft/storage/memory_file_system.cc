@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
+#include "raft/storage/descriptor_shortage.h"
 
 namespace blixard::raft {
 namespace {
@@ -171,6 +172,16 @@ void MemoryFileSystem::FailSync(uint64_t calls) {
   fail_sync_ = calls;
 }
 
+void MemoryFileSystem::FailOpens(const Shortage& shortage) {
+  const std::lock_guard lock(mutex_);
+  shortage_ = shortage;
+}
+
+uint64_t MemoryFileSystem::failed_opens() const {
+  const std::lock_guard lock(mutex_);
+  return failed_opens_;
+}
+
 void MemoryFileSystem::DieAt(uint64_t calls) {
   const std::lock_guard lock(mutex_);
   die_at_ = calls;
@@ -199,6 +210,17 @@ MemoryFileSystem::Fate MemoryFileSystem::Count(uint64_t& countdown) {
 MemoryFileSystem::Fate MemoryFileSystem::NextChange() {
   if (Count(die_at_) == Fate::kFail) dead_ = true;
   return dead_ ? Fate::kFail : Fate::kSucceed;
+}
+
+absl::Status MemoryFileSystem::NextOpen(absl::string_view path) {
+  if (shortage_.count == 0) return absl::OkStatus();
+  if (shortage_.first > 1) {
+    --shortage_.first;
+    return absl::OkStatus();
+  }
+  --shortage_.count;
+  ++failed_opens_;
+  return DescriptorShortageError(absl::StrCat(path, ": open: Too many open files"));
 }
 
 absl::Status MemoryFileSystem::Dead(absl::string_view path) const {
@@ -239,6 +261,7 @@ absl::StatusOr<std::unique_ptr<File>> MemoryFileSystem::Open(const std::string& 
                                                              OpenMode mode) {
   const std::lock_guard lock(mutex_);
   if (dead_) return Dead(path);
+  if (absl::Status opened = NextOpen(path); !opened.ok()) return opened;
   const auto found = names_.find(path);
   if (found == names_.end() && mode != OpenMode::kCreate) {
     return absl::NotFoundError(absl::StrCat(path, ": open: No such file or directory"));
@@ -258,6 +281,7 @@ absl::StatusOr<std::unique_ptr<File>> MemoryFileSystem::Open(const std::string& 
 absl::StatusOr<std::vector<std::string>> MemoryFileSystem::List(const std::string& directory) {
   const std::lock_guard lock(mutex_);
   if (dead_) return Dead(directory);
+  if (absl::Status opened = NextOpen(directory); !opened.ok()) return opened;
   if (directories_.count(directory) == 0) {
     return absl::NotFoundError(absl::StrCat(directory, ": open directory: no such directory"));
   }
@@ -299,6 +323,7 @@ absl::Status MemoryFileSystem::MakeDirectory(const std::string& path) {
 
 absl::Status MemoryFileSystem::SyncDirectory(const std::string& path) {
   const std::lock_guard lock(mutex_);
+  if (absl::Status opened = NextOpen(path); !opened.ok()) return opened;
   if (dead_ || NextChange() == Fate::kFail) return Dead(path);
   ++syncs_;
   if (Count(fail_sync_) == Fate::kFail) {
@@ -362,7 +387,7 @@ void MemoryFileSystem::Restart() {
   locked_.clear();
   ++life_;
   dead_ = false;
-  fail_write_ = fail_sync_ = die_at_ = 0;
+  fail_write_ = fail_sync_ = die_at_ = shortage_.count = 0;
 }
 
 void MemoryFileSystem::Crash(memory::SplitMix* survivors) {

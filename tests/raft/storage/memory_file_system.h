@@ -56,6 +56,14 @@ class MemoryFileSystem final : public FileSystem {
   void FailWrite(uint64_t calls);
   void FailSync(uint64_t calls);
 
+  // `count` calls that need a descriptor find none, from the `first`-th on.
+  struct Shortage {
+    uint64_t first = 1;
+    uint64_t count = UINT64_MAX;
+  };
+  void FailOpens(const Shortage& shortage);
+  uint64_t failed_opens() const;
+
   // The machine dies during the `calls`-th change to the disk: that one (if a write, its first half
   // is in the cache) and everything after it fails until Crash.
   void DieAt(uint64_t calls);
@@ -91,6 +99,7 @@ class MemoryFileSystem final : public FileSystem {
   enum class Fate { kSucceed, kFail };
   Fate NextChange();
   static Fate Count(uint64_t& countdown);
+  absl::Status NextOpen(absl::string_view path);
   absl::Status Dead(absl::string_view path) const;
   void ChangeNames(NameChange change);
   void CountUsedBytes();
@@ -112,6 +121,8 @@ class MemoryFileSystem final : public FileSystem {
   uint64_t fail_write_ = 0;
   uint64_t fail_sync_ = 0;
   uint64_t die_at_ = 0;
+  Shortage shortage_ = {.count = 0};
+  uint64_t failed_opens_ = 0;
   uint64_t capacity_bytes_ = UINT64_MAX;
   uint64_t used_bytes_ = 0;  // of all files with a name
   uint64_t syncs_ = 0;

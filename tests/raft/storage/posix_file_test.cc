@@ -214,6 +214,25 @@ TEST_F(PosixFileTest, NoDescriptorLeftIsNoFullDisk) {
   EXPECT_THAT(synced, StatusIs(absl::StatusCode::kInternal, HasSubstr("Too many open files")));
 }
 
+TEST_F(PosixFileTest, OpenFileWorksWithoutAFreeDescriptor) {
+  alignas(kDirectBytes) static const std::array<char, kDirectBytes> kBlock = {};
+  const absl::string_view block(kBlock.data(), kBlock.size());
+  const std::unique_ptr<File> plain = Create("plain");
+  const std::unique_ptr<File> direct = Create("direct");
+  ASSERT_THAT(direct->WriteSynced(0, block), IsOk());
+  rlimit before;
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
+  const rlimit none = {.rlim_cur = 0, .rlim_max = before.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
+  absl::Status status = plain->WriteSynced(0, block);
+  status.Update(direct->WriteSynced(1, "abc"));
+  std::string got(3, 'x');
+  status.Update(direct->Read(1, absl::MakeSpan(got)).status());
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
+  EXPECT_THAT(status, IsOk());
+  EXPECT_EQ(got, "abc");
+}
+
 TEST_F(PosixFileTest, ListsNamesSorted) {
   Create("b");
   Create("a");
