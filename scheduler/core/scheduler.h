@@ -10,7 +10,8 @@
 // Replicate decisions, not requests. Decisions also depend on learnt state (the request mix, load
 // histories, a cursor and a random generator) that cannot be saved, so replicas that each call
 // Place diverge after a restart. Place on the leader, send the result of GetRecord, and call
-// Restore on every replica, as examples/cluster_daemon does.
+// Restore on every replica, as examples/cluster_daemon does. codec.h encodes records and specs, and
+// Save and Load make snapshots.
 #ifndef BLIXARD_SCHEDULER_CORE_SCHEDULER_H_
 #define BLIXARD_SCHEDULER_CORE_SCHEDULER_H_
 
@@ -25,6 +26,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -78,6 +80,14 @@ struct PlaceRequest {
   }
 
   friend bool operator==(const PlaceRequest&, const PlaceRequest&) = default;
+};
+
+// The arguments of Scheduler::DefineGroup and SetGroupRules.
+struct GroupSpec {
+  std::string name{};
+  std::vector<GroupRule> rules{};
+
+  friend bool operator==(const GroupSpec&, const GroupSpec&) = default;
 };
 
 struct VmConfig;  // scheduler/core/vm_config.h
@@ -158,6 +168,7 @@ class Scheduler {
   absl::Status SetGroupRules(absl::string_view name, std::vector<GroupRule> rules) {
     return ledger_.SetGroupRules(name, std::move(rules));
   }
+  std::vector<GroupSpec> ListGroups() const;  // sorted by name
   std::vector<RuleViolation> FindViolations() const { return scheduler::FindViolations(ledger_); }
   absl::Status RemoveGroup(absl::string_view name) { return ledger_.RemoveGroup(name); }
   absl::Status SetQuota(absl::string_view tenant, TenantQuota quota) {
@@ -272,6 +283,22 @@ class Scheduler {
   // GPUs or extended resources; kInvalidArgument.
   absl::StatusOr<PlacedVm> Restore(const VmRecord& record);
 
+  // Writes the nodes with their CPU features, the pools, groups and quotas, the failover reserve,
+  // and the record of every VM, but no learnt state. Equal bookings give equal bytes, in whatever
+  // order they were made. The bytes have a version and a checksum, and later releases read them.
+  // `write` gets them in pieces of about 64 KiB, and must not change the scheduler.
+  // kFailedPrecondition, before the first write: a booking was made through the ledger.
+  // Any error of `write`.
+  absl::Status Save(absl::FunctionRef<absl::Status(absl::string_view bytes)> write) const;
+  // Replaces all that Save writes, and resets the learnt state, including SetPlacementLoad. The
+  // options and plug-ins stay. Earlier handles, plans and NodeIds become invalid. `read` fills the
+  // front of `into` and returns the number of bytes, or 0 at the end of the input. It is asked for
+  // nothing beyond the save, so your own data may follow. An error changes nothing.
+  // kUnimplemented: a newer release wrote the save.
+  // kDataLoss: the input is truncated, damaged or not a save.
+  // Any error of `read`.
+  absl::Status Load(absl::FunctionRef<absl::StatusOr<size_t>(absl::Span<char> into)> read);
+
   // Adds to the VM's history, for RebalanceGoal::kLoad and SetPlacementLoad. kInvalidArgument: the
   // sample is implausible.
   absl::Status RecordLoad(const PlacedVm& vm, uint32_t interval, const LoadSample& sample);
@@ -301,6 +328,9 @@ class Scheduler {
   // releases both. Older handles stay usable, but show the old node.
   absl::StatusOr<PlacedVm> ConfirmMove(const Move& move);
   absl::Status AbortMove(const Move& move);
+  // The VM's move in flight, for those two, e.g. after Restore or Load. Only its two ends are
+  // booked, so `restarts`, `reason` and `with_previous` have their defaults.
+  std::optional<Move> FindMove(const PlacedVm& vm) const;
 
   // Places all of `gang` or none, and removes preemptible VMs of lower priority if necessary.
   // `allowances` limits the victims of the named groups. Errors: as PlaceMany.
