@@ -111,6 +111,16 @@ absl::Status Scheduler::SetCpuFeatures(NodeId node, absl::Span<const std::string
   return joined.status();
 }
 
+std::vector<GroupSpec> Scheduler::ListGroups() const {
+  const GroupTable& table = ledger_.groups();
+  std::vector<GroupSpec> groups;
+  for (const GroupTable::GroupId id : table.List()) {
+    GroupSpec& group = groups.emplace_back(GroupSpec{.name = std::string(table.name(id))});
+    for (size_t i = 0; i < table.rule_count(id); ++i) group.rules.push_back(table.rule(id, i).rule);
+  }
+  return groups;
+}
+
 absl::StatusOr<PlacedVm> Scheduler::Place(const PlaceRequest& request) {
   return parts_->PlaceOne(request.view(),
                           {.id = request.id, .devices = request.devices, .cells = request.cells});

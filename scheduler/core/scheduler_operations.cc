@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -105,15 +106,23 @@ std::vector<ResidentVm> Scheduler::Parts::Residents(Transaction& transaction,
   return residents;
 }
 
-// Adds a pinned VM for each booking that is neither a resident nor the target of a move.
-void Scheduler::Parts::AddUnknownBookings(std::vector<ResidentVm>& residents) const {
-  std::vector<uint32_t> known(fleet().rows());
-  for (const ResidentVm& vm : residents) ++known[Fleet::RowOf(vm.holding.node)];
-  for (const auto& [slot, state] : mobility) {
-    if (state.is_moving()) ++known[Fleet::RowOf(state.target.node)];
+std::vector<int64_t> Scheduler::Parts::CountUnknownBookings() const {
+  std::vector<int64_t> unknown(fleet().rows());
+  for (size_t row = 0; row < unknown.size(); ++row) unknown[row] = fleet().room(row).vms;
+  for (uint32_t slot = 0; slot < vms.size(); ++slot) {
+    if (slots.Contains(slot)) --unknown[Fleet::RowOf(vms[slot].node())];
   }
-  for (size_t row = 0; row < known.size(); ++row) {
-    for (uint32_t booking = known[row]; booking < fleet().room(row).vms; ++booking) {
+  for (const auto& [slot, state] : mobility) {
+    if (state.is_moving()) --unknown[Fleet::RowOf(state.target.node)];
+  }
+  return unknown;
+}
+
+// Adds a pinned VM for each unknown booking.
+void Scheduler::Parts::AddUnknownBookings(std::vector<ResidentVm>& residents) const {
+  const std::vector<int64_t> unknown = CountUnknownBookings();
+  for (size_t row = 0; row < unknown.size(); ++row) {
+    for (int64_t booking = 0; booking < unknown[row]; ++booking) {
       residents.push_back({.id = kFirstUnknownBooking + residents.size(),
                            .holding = {.node = Fleet::IdOfRow(row)},
                            .is_movable = false,
@@ -343,6 +352,17 @@ absl::Status Scheduler::AbortMove(const Move& move) {
   parts_->ReleaseTarget(static_cast<uint32_t>(move.vm));
   parts_->Reindex(static_cast<uint32_t>(move.vm));
   return absl::OkStatus();
+}
+
+std::optional<Move> Scheduler::FindMove(const PlacedVm& vm) const {
+  if (!parts_->IsLive(vm)) return std::nullopt;
+  const auto found = parts_->mobility.find(vm.slot);
+  if (found == parts_->mobility.end() || !found->second.is_moving()) return std::nullopt;
+  const PlacedVm& own = parts_->vms[vm.slot];
+  return Move{.vm = own.slot,
+              .from = own.holding,
+              .to = found->second.target,
+              .generation = own.generation};
 }
 
 absl::StatusOr<Preemption> Scheduler::Parts::MakeRoom(

@@ -11,6 +11,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "memory_optimization/flat_map.h"
@@ -83,6 +84,8 @@ struct Scheduler::Parts : internal::VmRecords {
 
   const Fleet& fleet() const { return engine.ledger.fleet(); }
 
+  static bool IsPolicyGroup(absl::string_view name) { return absl::StrContains(name, '/'); }
+
   // Validates the request and looks up its names.
   struct Resolved {
     VmToPlace vm;
@@ -97,6 +100,11 @@ struct Scheduler::Parts : internal::VmRecords {
     specs.Release(*shape);  // stays valid until the next Acquire
     if (!request.labels.empty()) {
       if (absl::Status valid = ValidateLabels("labels", request.labels); !valid.ok()) return valid;
+    }
+    // The ledger would also find the implicit group of a policy, which no record names.
+    for (const std::string& group : request.groups) {
+      if (IsPolicyGroup(group))
+        return absl::NotFoundError(absl::StrCat("group \"", group, "\" not found"));
     }
     absl::StatusOr<Claim> claim = transaction.Resolve(request);
     if (!claim.ok()) return claim.status();
@@ -351,6 +359,8 @@ struct Scheduler::Parts : internal::VmRecords {
   // With what plug-ins need, which is valid within `transaction`.
   ResidentVm Resident(Transaction& transaction, uint32_t slot, PlacementReason reason) const;
   std::vector<ResidentVm> Residents(Transaction& transaction, PlacementReason reason) const;
+  // By row: the bookings that are neither a VM of this scheduler nor the target of its move.
+  std::vector<int64_t> CountUnknownBookings() const;
   void AddUnknownBookings(std::vector<ResidentVm>& residents) const;
   void Stamp(std::vector<Move>& moves, PlacementReason reason) const;
   absl::Status BlockedError(const BlockedVm& blocked, const PluginWatch& plugins) const;

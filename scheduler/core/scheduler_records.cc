@@ -1,4 +1,4 @@
-// The methods of Scheduler that save and restore what is booked.
+// The methods of Scheduler that read and restore what is booked for one VM.
 #include <cstddef>
 #include <string>
 #include <vector>
@@ -6,7 +6,6 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
@@ -58,7 +57,7 @@ absl::Status Scheduler::GetRecord(const PlacedVm& vm, VmRecord& record) const {
   absl::InlinedVector<absl::string_view, kMaxGroupsOfAVm> groups;
   for (size_t i = 0; i < own.group_count; ++i) {
     const absl::string_view name = ledger_.groups().name(own.groups[i]);
-    if (!absl::StrContains(name, '/')) groups.push_back(name);  // the policy implies the other
+    if (!Parts::IsPolicyGroup(name)) groups.push_back(name);  // the policy implies the other
   }
   AssignNames(request.groups, groups);
 

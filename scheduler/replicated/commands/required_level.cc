@@ -6,10 +6,10 @@
 #include <optional>
 
 #include "absl/strings/string_view.h"
+#include "scheduler/archive/spec_archive.h"
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/format/patches.h"
-#include "scheduler/replicated/format/spec_archive.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
 

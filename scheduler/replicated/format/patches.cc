@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "scheduler/replicated/format/spec_archive.h"
+#include "scheduler/archive/spec_archive.h"
 
 namespace blixard::scheduler {
 namespace spec_archive {

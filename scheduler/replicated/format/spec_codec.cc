@@ -5,11 +5,11 @@
 #include <type_traits>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/archive/spec_archive.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/model/names.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/model/policy_names.h"
-#include "scheduler/replicated/format/spec_archive.h"
 #include "scheduler/state/ledger.h"
 
 namespace blixard::scheduler {
@@ -34,34 +34,10 @@ concept Needs = std::same_as<const T, const VmNeeds> || std::same_as<const T, co
 
 template <class Archive>
 void Fields(Archive& archive, Needs auto& needs) {
-  Fields(archive, needs.vm.resources);
-  archive(needs.vm.others);
-  archive(needs.vm.cells);
-  archive(needs.vm.devices);
-  archive(needs.vm.required);
-  archive(needs.vm.preferred);
-  archive(needs.vm.tolerations);
-  archive(needs.vm.policy);
+  spec_archive::BaseFields(archive, needs.vm);
   archive(needs.groups);
-  auto& vm = needs.vm;
-  const auto has_level5 = [&] { return spec_archive::HasLevel5Needs(vm); };
-  archive.Extension([&] { return !vm.alternatives.empty() || has_level5(); },
-                    sizeof(needs.lifetime_s), vm.alternatives);
-  archive.Extension(has_level5, sizeof(needs.lifetime_s), vm.pools, vm.storage_pool, vm.local_disks,
-                    vm.device_locality, vm.huge_page_mib);
+  spec_archive::ExtensionFields(archive, needs.vm, sizeof(needs.lifetime_s));
   archive(needs.lifetime_s);  // last, for SpecCache
-}
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<TenantQuota> quota) {
-  for (const TenantAmount& amount : kTenantAmounts) archive(quota.amounts.*amount.value);
-  archive(quota.others);
-}
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<PoolSpec> pool) {
-  spec_archive::Each(archive, pool.selector, pool.capacity, pool.overcommit,
-                     pool.is_default_storage);
 }
 
 template <class Spec>

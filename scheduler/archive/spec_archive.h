@@ -1,12 +1,14 @@
 // The binary encoding of specs and patches. Writer and Reader both walk Fields(archive, value), so
 // each layout is stated once. Numbers are little-endian; strings and lists have a one-byte length.
-#ifndef BLIXARD_SCHEDULER_REPLICATED_FORMAT_SPEC_ARCHIVE_H_
-#define BLIXARD_SCHEDULER_REPLICATED_FORMAT_SPEC_ARCHIVE_H_
+// The service and the library's codec.h both store these bytes, so no layout may change.
+#ifndef BLIXARD_SCHEDULER_ARCHIVE_SPEC_ARCHIVE_H_
+#define BLIXARD_SCHEDULER_ARCHIVE_SPEC_ARCHIVE_H_
 
 #include <array>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <optional>
 #include <string>
 #include <type_traits>
@@ -17,6 +19,7 @@
 #include "memory_optimization/byte_writer.h"
 #include "scheduler/model/labels.h"
 #include "scheduler/model/node_spec.h"
+#include "scheduler/model/pool_spec.h"
 #include "scheduler/model/vm_spec.h"
 #include "scheduler/state/groups.h"
 #include "scheduler/state/tenants.h"
@@ -39,19 +42,15 @@ class Writer {
     if constexpr (std::is_enum_v<T> || std::same_as<T, bool>) {
       memory::AppendLittleEndian(static_cast<uint8_t>(value), out_);
     } else if constexpr (std::is_arithmetic_v<T>) {
-      memory::AppendLittleEndian(value, out_);
+      memory::AppendLittleEndian(static_cast<std::make_unsigned_t<T>>(value), out_);
     } else {
       Fields(*this, value);
     }
   }
-  void operator()(const std::string& text) {
-    PutLength(text.size());
-    out_.append(text);
-  }
+  void operator()(const std::string& text) { Put<uint8_t>(text); }
   template <class Item>
   void operator()(const std::vector<Item>& items) {
-    PutLength(items.size());
-    for (const Item& item : items) (*this)(item);
+    Put<uint8_t>(items);
   }
   template <class Item, size_t kSize>
   void operator()(const std::array<Item, kSize>& items) {
@@ -63,8 +62,11 @@ class Writer {
     if (item) (*this)(*item);
   }
 
+  // A string or a list with a length of four bytes.
+  void Long(const auto& sequence) { Put<uint32_t>(sequence); }
+
   // Fields of a later feature level, followed by a fixed number of bytes. They are omitted unless
-  // `is_used()`, so older values keep their encoding.
+  // `is_used()`, so older values keep their encoding. Their defaults must be zero or empty.
   void Extension(const auto& is_used, size_t /*trailing_bytes*/, const auto&... fields) {
     if (is_used()) Each(*this, fields...);
   }
@@ -77,15 +79,22 @@ class Writer {
   bool ok() const { return ok_; }  // false if a length did not fit
 
  private:
-  void PutLength(size_t length) {
-    ok_ = ok_ && length <= UINT8_MAX;
-    (*this)(static_cast<uint8_t>(length));
+  template <class Length, class Sequence>
+  void Put(const Sequence& sequence) {
+    ok_ = ok_ && sequence.size() <= std::numeric_limits<Length>::max();
+    (*this)(static_cast<Length>(sequence.size()));
+    if constexpr (std::same_as<Sequence, std::string>) {
+      out_.append(sequence);
+    } else {
+      for (const auto& item : sequence) (*this)(item);
+    }
   }
 
   std::string& out_;
   bool ok_ = true;
 };
 
+// Overwrites the fields that it is given, and reuses their memory.
 class Reader {
  public:
   template <class T>
@@ -98,18 +107,16 @@ class Reader {
     if constexpr (std::is_enum_v<T>) {
       value = static_cast<T>(in_.Get<uint8_t>());
     } else if constexpr (std::is_arithmetic_v<T>) {
-      value = in_.Get<T>();
+      value = static_cast<T>(in_.Get<std::make_unsigned_t<T>>());
     } else {
       Fields(*this, value);
     }
   }
   void operator()(bool& flag) { flag = GetFlag(); }
-  void operator()(std::string& text) { text = std::string(in_.GetText()); }
+  void operator()(std::string& text) { Get(in_.Get<uint8_t>(), text); }
   template <class Item>
   void operator()(std::vector<Item>& items) {
-    for (size_t left = in_.Get<uint8_t>(); left > 0 && in_.ok(); --left) {
-      (*this)(items.emplace_back());
-    }
+    Get(in_.Get<uint8_t>(), items);
   }
   template <class Item, size_t kSize>
   void operator()(std::array<Item, kSize>& items) {
@@ -117,17 +124,20 @@ class Reader {
   }
   template <class Item>
   void operator()(std::optional<Item>& item) {
+    item.reset();
     if (GetFlag()) (*this)(item.emplace());
   }
 
+  void Long(auto& sequence) { Get(in_.Get<uint32_t>(), sequence); }
+
   void Extension(const auto& is_used, size_t trailing_bytes, auto&... fields) {
-    if (in_.remaining() <= trailing_bytes) return;
+    if (in_.remaining() <= trailing_bytes) return Clear(fields...);
     Each(*this, fields...);
     // A later extension, which implies this one, makes its own check.
     is_bad_ = is_bad_ || (!is_used() && in_.remaining() <= trailing_bytes);
   }
   void TaggedExtension(const auto& is_used, auto&... fields) {
-    if (memory::ByteReader(in_).Get<uint8_t>() != kExtensionTag) return;
+    if (memory::ByteReader(in_).Get<uint8_t>() != kExtensionTag) return Clear(fields...);
     in_.Get<uint8_t>();
     Each(*this, fields...);
     is_bad_ = is_bad_ || !is_used();
@@ -136,6 +146,22 @@ class Reader {
   bool IsDone() const { return in_.ok() && in_.remaining() == 0 && !is_bad_; }
 
  private:
+  static void Clear(auto&... fields) { ((fields = {}), ...); }
+
+  void Get(size_t length, std::string& text) {
+    const absl::string_view bytes = in_.GetView(length, "text");
+    text.assign(bytes.data(), bytes.size());
+  }
+  // The list grows only by items that are there, whatever `count` claims.
+  template <class Item>
+  void Get(size_t count, std::vector<Item>& items) {
+    size_t size = 0;
+    for (; size < count && in_.ok(); ++size) {
+      (*this)(size < items.size() ? items[size] : items.emplace_back());
+    }
+    items.resize(size);
+  }
+
   bool GetFlag() {
     const uint8_t byte = in_.Get<uint8_t>();
     is_bad_ = is_bad_ || byte > 1;
@@ -238,6 +264,7 @@ inline void Fields(Reader& archive, Toleration& toleration) {
   uint8_t flags = 0;
   Each(archive, toleration.key, flags, toleration.value);
   toleration.any_value = (flags & 1) != 0;
+  toleration.effect.reset();
   if (flags > 1) toleration.effect = static_cast<TaintEffect>(flags >> 1);
 }
 
@@ -249,6 +276,36 @@ void Fields(Archive& archive, typename Archive::template Of<GroupRule> rule) {
   archive(rule.required);
 }
 
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<TenantQuota> quota) {
+  for (const TenantAmount& amount : kTenantAmounts) archive(quota.amounts.*amount.value);
+  archive(quota.others);
+}
+
+// Without the name.
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<PoolSpec> pool) {
+  Each(archive, pool.selector, pool.capacity, pool.overcommit, pool.is_default_storage);
+}
+
+// A VmSpec has two parts, because the service stores the VM's groups between them.
+template <class Archive>
+void BaseFields(Archive& archive, typename Archive::template Of<VmSpec> vm) {
+  Each(archive, vm.resources, vm.others, vm.cells, vm.devices, vm.required, vm.preferred,
+       vm.tolerations, vm.policy);
+}
+
+template <class Archive>
+void ExtensionFields(Archive& archive, typename Archive::template Of<VmSpec> vm,
+                     size_t trailing_bytes) {
+  const auto has_level5 = [&] { return HasLevel5Needs(vm); };
+  archive.Extension([&] { return !vm.alternatives.empty() || has_level5(); }, trailing_bytes,
+                    vm.alternatives);
+  archive.Extension(has_level5, trailing_bytes, vm.pools, vm.storage_pool, vm.local_disks,
+                    vm.device_locality, vm.huge_page_mib);
+}
+
+// Without the name and the capacity.
 template <class Archive>
 void Fields(Archive& archive, typename Archive::template Of<NodeSpec> node) {
   archive(node.overcommit.vcpu);
@@ -268,4 +325,4 @@ void Fields(Archive& archive, typename Archive::template Of<NodeSpec> node) {
 
 }  // namespace blixard::scheduler::spec_archive
 
-#endif  // BLIXARD_SCHEDULER_REPLICATED_FORMAT_SPEC_ARCHIVE_H_
+#endif  // BLIXARD_SCHEDULER_ARCHIVE_SPEC_ARCHIVE_H_
