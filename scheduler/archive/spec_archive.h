@@ -172,6 +172,11 @@ class Reader {
   bool is_bad_ = false;
 };
 
+// Whether a later extension is in use, and so needs the earlier ones in front of it. A Reader has
+// not reached its fields yet, and they may still be those of another value.
+inline bool IsImplied(const Writer& /*archive*/, bool is_later_used) { return is_later_used; }
+inline bool IsImplied(const Reader& /*archive*/, bool /*is_later_used*/) { return false; }
+
 inline bool HasLevel5Traits(const NodeSpec& node) {
   return !node.cell_resources.empty() || !node.device_cells.empty();
 }
@@ -299,8 +304,8 @@ template <class Archive>
 void ExtensionFields(Archive& archive, typename Archive::template Of<VmSpec> vm,
                      size_t trailing_bytes) {
   const auto has_level5 = [&] { return HasLevel5Needs(vm); };
-  archive.Extension([&] { return !vm.alternatives.empty() || has_level5(); }, trailing_bytes,
-                    vm.alternatives);
+  archive.Extension([&] { return !vm.alternatives.empty() || IsImplied(archive, has_level5()); },
+                    trailing_bytes, vm.alternatives);
   archive.Extension(has_level5, trailing_bytes, vm.pools, vm.storage_pool, vm.local_disks,
                     vm.device_locality, vm.huge_page_mib);
 }
@@ -317,8 +322,9 @@ void Fields(Archive& archive, typename Archive::template Of<NodeSpec> node) {
   archive(node.labels);
   archive(node.taints);
   archive(node.cordoned);
-  archive.Extension([&] { return HasLevel3Traits(node) || HasLevel5Traits(node); }, 0,
-                    node.reserved, node.failed_devices, node.disk_unknown, node.tenants);
+  archive.Extension(
+      [&] { return HasLevel3Traits(node) || IsImplied(archive, HasLevel5Traits(node)); }, 0,
+      node.reserved, node.failed_devices, node.disk_unknown, node.tenants);
   archive.Extension([&] { return HasLevel5Traits(node); }, 0, node.cell_resources,
                     node.device_cells);
 }
