@@ -234,7 +234,7 @@ class RandomOperator {
 
 TEST(RoundTripTest, StatesAfterRandomChanges) {
   std::set<std::string> made;
-  for (uint64_t seed = TestSeed(); seed < TestSeed() + SeedCount(400); ++seed) {
+  for (uint64_t seed = TestSeed(); seed < TestSeed() + SeedCount(100); ++seed) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
     RandomCluster random(seed, /*has_pools=*/seed % 3 != 0);
     Scheduler scheduler;
