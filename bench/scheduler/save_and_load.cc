@@ -17,6 +17,7 @@ namespace {
 // Has 20 VMs on each node. A node's VMs are not neighbours in memory, and every tenth has no ID.
 void Populate(scheduler::Scheduler& scheduler, uint32_t vms) {
   const uint32_t nodes = vms / 20;
+  CHECK_GT(nodes, 0U);
   for (uint32_t i = 0; i < nodes; ++i) {
     const scheduler::NodeSpec node = {.name = absl::StrCat("node-", i),
                                       .capacity = {256'000, 1 << 20},
