@@ -97,6 +97,7 @@ add_library(blixard_allocation_hook INTERFACE)
 target_link_libraries(blixard_allocation_hook INTERFACE $<LINK_LIBRARY:WHOLE_ARCHIVE,blixard_hook_objects>)
 
 blixard_library(raft DIRECTORIES raft/core raft/runtime raft/storage LINK blixard_memory_optimization ${isal})
+blixard_library(raft_testing DIRECTORIES raft/testing LINK blixard_raft)
 
 set(sockets acceptor host_port listening name_lookup socket_* spin_budget tcp_socket)
 list(TRANSFORM sockets REPLACE ".+" "rpc/net/\\0.cc")
@@ -108,6 +109,6 @@ set(scheduler core filter index legacy model operations planners score search st
 list(TRANSFORM scheduler PREPEND scheduler/)
 blixard_library(scheduler DIRECTORIES ${scheduler} LINK blixard_memory_optimization OPTIONS -fno-trapping-math)
 
-foreach(name allocation_hook memory_optimization raft scheduler tcp)
+foreach(name allocation_hook memory_optimization raft raft_testing scheduler tcp)
   add_library(blixard::${name} ALIAS blixard_${name})
 endforeach()

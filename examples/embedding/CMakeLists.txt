@@ -14,8 +14,8 @@ function(embedding_test name)
 endfunction()
 
 embedding_test(request_log_test blixard::memory_optimization blixard::allocation_hook)
-embedding_test(replicated_counter_test blixard::raft)
-embedding_test(connected_replicas_test blixard::transport)
+embedding_test(replicated_counter_test blixard::raft blixard::raft_testing)
+embedding_test(connected_replicas_test blixard::raft_testing blixard::transport)
 embedding_test(rack_test blixard::scheduler)
 embedding_test(embedded_service_test blixard::service)
 

@@ -20,6 +20,7 @@
 #include "raft/core/types.h"
 #include "raft/runtime/blocking_calls.h"
 #include "raft/runtime/string_state_machine.h"
+#include "raft/testing/state_machine_checker.h"
 #include "rpc/transport/grpc_transport.h"
 #include "rpc/transport/raft_server.h"
 
@@ -126,6 +127,15 @@ TEST_F(ConnectedReplicasTest, ReplicatesOverGrpc) {
     members_[id].server = *std::move(started);
   }
   ExpectReplication();
+}
+
+TEST(LastTextTest, PassesTheChecker) {
+  const absl::Status status = raft::CheckStateMachine({
+      .create = [] { return raft::CheckedReplica{std::make_shared<LastText>()}; },
+      .next_request = [](auto& random,
+                         auto /*level*/) { return absl::StrCat("text ", random.Below(10)); },
+  });
+  EXPECT_EQ(status, absl::OkStatus());
 }
 
 }  // namespace

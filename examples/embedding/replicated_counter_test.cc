@@ -20,6 +20,7 @@
 #include "raft/runtime/local_transport.h"
 #include "raft/runtime/replica_on_disk.h"
 #include "raft/runtime/string_state_machine.h"
+#include "raft/testing/state_machine_checker.h"
 
 namespace {
 
@@ -116,6 +117,14 @@ TEST_F(ReplicatedCounterTest, EveryReplicaCountsAndRemembers) {
   Stop();
   Start();
   EXPECT_EQ(Add(-2), "40");
+}
+
+TEST(CounterTest, PassesTheChecker) {
+  const absl::Status status = raft::CheckStateMachine({
+      .create = [] { return raft::CheckedReplica{std::make_shared<Counter>()}; },
+      .next_request = [](auto& random, auto /*level*/) { return absl::StrCat(random.Below(10)); },
+  });
+  EXPECT_EQ(status, absl::OkStatus());
 }
 
 }  // namespace

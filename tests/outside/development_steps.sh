@@ -29,7 +29,7 @@ for library in /usr/lib/*/libblixard_*.a; do
   all="$all $whole"
   g++ main.cc -Wl,--whole-archive $whole -Wl,--no-whole-archive $(pkg-config --libs "$name")
 done
-g++ main.cc -Wl,--whole-archive $all -Wl,--no-whole-archive $(pkg-config --libs blixard_allocation_hook blixard_service blixard_agent)
+g++ main.cc -Wl,--whole-archive $all -Wl,--no-whole-archive $(pkg-config --libs blixard_allocation_hook blixard_raft_testing blixard_service blixard_agent)
 
 sh /packages/shared_object_steps.sh /usr
 

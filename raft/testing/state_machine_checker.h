@@ -1,0 +1,77 @@
+// Finds the bugs that make replicas diverge, in a unit test of any framework:
+//
+//   absl::Status status = CheckStateMachine({
+//       .create = [] { return CheckedReplica{.state_machine = std::make_shared<Counter>()}; },
+//       .next_request = [](memory::SplitMix& random, FeatureLevel) {
+//         return absl::StrCat("add ", random.Below(10));
+//       }});
+//
+// On one thread, without a network or a Replica, it does what state_machine.h and planner.h allow:
+// batches of any size, plans that are never committed, new leaders, replicas that lag, views that
+// are written after further entries, restores, failing snapshot streams, restarts and a rising
+// feature level. After every entry and restore, it compares the replica's outcomes and saved bytes
+// with those of a reference replica, which only applies the log. It cannot find data races.
+#ifndef BLIXARD_RAFT_TESTING_STATE_MACHINE_CHECKER_H_
+#define BLIXARD_RAFT_TESTING_STATE_MACHINE_CHECKER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "absl/types/span.h"
+#include "memory_optimization/linking/abseil_guard.h"
+#include "memory_optimization/split_mix.h"
+#include "raft/core/feature_level.h"
+#include "raft/runtime/planner.h"
+#include "raft/runtime/replica_config.h"
+#include "raft/runtime/state_machine.h"
+
+namespace blixard::raft {
+
+struct AppliedRequest {
+  std::string request;
+  std::string outcome;
+  FeatureLevel level;  // that the leader had applied when it planned the request
+};
+
+// The embedder's part of one replica. Both pointers may share one object. For the members of an
+// object, use the aliasing constructor: `.planner = {parts, &parts->planner}`.
+struct CheckedReplica {
+  std::shared_ptr<StateMachine> state_machine{};
+  std::shared_ptr<Planner> planner{};  // null: PassThroughPlanner
+  // Optional. Called after each entry and restore, with the committed requests that have led to
+  // this replica's state, oldest first. Replicas agree on a planner's wrong decision, so only the
+  // invariant can find one.
+  std::function<absl::Status(absl::Span<const AppliedRequest> history)> invariant{};
+};
+
+struct CheckerOptions {
+  // Returns a replica with the empty state. Called again for each restart.
+  std::function<CheckedReplica()> create{};
+  // Returns a request, for a leader that has applied `level`. Not every request is committed. Draw
+  // from few names, so that requests collide and delete, and the state stays small: it is saved
+  // after every entry.
+  std::function<std::string(memory::SplitMix& random, FeatureLevel level)> next_request{};
+  uint64_t seed = 1;    // the same seed gives the same calls
+  size_t steps = 1000;  // about every fourth step commits an entry
+  // As you deploy it. `max_request_bytes`, `max_batch_bytes` and `async_planning` have an effect.
+  ReplicaConfig config{};
+  // The checker sleeps this long before a last replica replays the log, so that it also finds a
+  // clock of whole seconds. In a loop over seeds, one run with a delay is enough.
+  absl::Duration replay_delay = absl::Seconds(1);
+};
+
+// Prints the seed to standard error first, since a bug may crash the process. Errors:
+// kInternal: a bug. The message names the seed, the replica's first entry that differs or breaks
+//   the invariant, and what was done to that replica.
+// kInvalidArgument: a missing function or state machine, an invalid `config`, or a request that a
+//   Replica would refuse for its size.
+absl::Status CheckStateMachine(const CheckerOptions& options);
+
+}  // namespace blixard::raft
+
+#endif  // BLIXARD_RAFT_TESTING_STATE_MACHINE_CHECKER_H_
