@@ -11,7 +11,9 @@ else()
   find_package(blixard REQUIRED)
 endif()
 
-file(GLOB sources CONFIGURE_DEPENDS *.cc)
-add_executable(cluster_daemon ${sources})
-target_link_libraries(cluster_daemon PRIVATE blixard::memory_optimization blixard::raft
-                      blixard::scheduler blixard::tcp blixard::allocation_hook)
+add_library(cluster cluster.cc replicated_cluster.cc)
+target_link_libraries(cluster PUBLIC blixard::memory_optimization blixard::raft blixard::scheduler)
+add_executable(cluster_daemon main.cc)
+target_link_libraries(cluster_daemon PRIVATE cluster blixard::tcp blixard::allocation_hook)
+add_executable(cluster_test cluster_test.cc)
+target_link_libraries(cluster_test PRIVATE cluster blixard::raft_testing)

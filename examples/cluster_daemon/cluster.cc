@@ -7,13 +7,18 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "memory_optimization/no_destructor.h"
+#include "scheduler/core/codec.h"
 #include "scheduler/core/vm_config.h"
 
 namespace memory = blixard::memory;
 namespace scheduler = blixard::scheduler;
 
 namespace {
+
+// A decision is any number of changes, each a kind and an encoded value, and then the response.
+enum Kind : char { kResponse = 1, kNode, kGroup, kVm, kRemoval, kMove, kConfirmation, kAbort };
 
 // Takes a million strings, so kMaxVms keeps it from filling up.
 memory::CountedStringPool& Tenants() {
@@ -27,15 +32,13 @@ VmName Name(absl::string_view text) {
   return name;
 }
 
-void AppendSize(std::string& out, const scheduler::Resources& size) {
-  absl::StrAppend(&out, " ", size.vcpu_milli / 1000, " ", size.memory_mib / 1024);
-}
-
-// Names the node, because a NodeId is valid in only one Scheduler.
-void AppendVm(std::string& out, const scheduler::PlaceRequest& vm) {
-  absl::StrAppend(&out, "vm ", vm.id, " ", vm.name, " ", vm.tenant);
-  AppendSize(out, vm.vm.resources);
-  absl::StrAppend(&out, " ", vm.node);
+// vm ID NAME TENANT VCPUS GIB NODE[>TARGET] [KEY=VALUE]...
+void Describe(const scheduler::Scheduler::VmRecord& record, std::string& out) {
+  const scheduler::PlaceRequest& vm = record.request;
+  absl::StrAppend(&out, "vm ", vm.id, " ", vm.name, " ", vm.tenant, " ",
+                  vm.vm.resources.vcpu_milli / 1000, " ", vm.vm.resources.memory_mib / 1024, " ",
+                  vm.node, record.target_node.empty() ? "" : ">", record.target_node);
+  for (const auto& [key, value] : vm.labels) absl::StrAppend(&out, " ", key, "=", value);
 }
 
 }  // namespace
@@ -45,8 +48,10 @@ class Cluster::Words {
  public:
   explicit Words(absl::string_view line) : rest_(line) {}
 
-  absl::string_view Next() {
-    const absl::string_view word = rest_.substr(0, rest_.find(' '));
+  bool empty() const { return rest_.empty(); }
+  bool Skip(absl::string_view prefix) { return absl::ConsumePrefix(&rest_, prefix); }
+  absl::string_view Next(char separator = ' ') {
+    const absl::string_view word = rest_.substr(0, rest_.find(separator));
     rest_.remove_prefix(std::min(rest_.size(), word.size() + 1));
     ok_ &= scheduler::IsValidName(word);
     return word;
@@ -64,6 +69,7 @@ class Cluster::Words {
     return {.vcpu_milli = static_cast<uint32_t>(Number(1'000'000) * 1000),
             .memory_mib = static_cast<uint32_t>(Number(1'000'000) * 1024)};
   }
+  scheduler::Label Label() { return {std::string(Next('=')), std::string(Next())}; }
   absl::Status Finish(absl::string_view usage) const {
     if (ok_ && rest_.empty()) return absl::OkStatus();
     return absl::InvalidArgumentError(absl::StrCat(
@@ -75,29 +81,48 @@ class Cluster::Words {
   bool ok_ = true;
 };
 
-absl::string_view Cluster::Decide(absl::string_view request) {
+absl::string_view Cluster::Decide(absl::string_view request, uint32_t level, size_t max_bytes) {
   decision_.clear();
-  absl::Status status = Choose(request);
-  if (status.ok()) status = Apply(decision_).status();
-  if (!status.ok()) decision_ = absl::StrCat("error: ", status.message());
-  return absl::string_view(decision_).substr(0, kMaxDecisionBytes);
+  absl::Status status = Choose(request, level);  // undoes whatever it books
+  if (status.ok() && decision_.size() > max_bytes) {
+    status = absl::OutOfRangeError(
+        absl::StrCat("decision: want at most ", max_bytes, " bytes, got ", decision_.size()));
+  }
+  if (status.ok()) status = Apply(decision_, [](const std::string&) {}).status();
+  if (status.ok()) return decision_;
+  return decision_ = char{kResponse} + absl::StrCat("error: ", status.message().substr(0, 500));
 }
 
-// Writes the decision. Only a placement needs a choice.
-absl::Status Cluster::Choose(absl::string_view request) {
+// Writes the decision.
+absl::Status Cluster::Choose(absl::string_view request, uint32_t level) {
   Words words(request);
   const absl::string_view verb = words.Next();
   if (verb == "place") return Place(words);
-  if (verb == "node") {
-    absl::StrAppend(&decision_, "node ", words.Next());
-    AppendSize(decision_, words.Size());
-    return words.Finish("node NAME VCPUS GIB");
+  if (verb == "remove") {
+    const uint64_t id = words.Number();
+    if (id > last_id_) return absl::NotFoundError("no VM has had this ID");
+    if (const auto vm = scheduler_.FindById(id)) WriteVm(kRemoval, *vm);
+    absl::StrAppend(&(decision_ += kResponse), "removed ", id);
+    return words.Finish("remove ID");
   }
-  if (verb != "remove") return absl::InvalidArgumentError("unknown command");
-  const uint64_t id = words.Number();
-  absl::StrAppend(&decision_, "removed ", id);
-  if (id > last_id_) return absl::NotFoundError("no VM has had this ID");
-  return words.Finish("remove ID");
+  absl::Status status = absl::InvalidArgumentError("unknown command");
+  if (verb == "node") {
+    scheduler::NodeSpec node = {.name = std::string(words.Next()), .capacity = words.Size()};
+    while (!words.empty()) node.labels.push_back(words.Label());
+    std::ranges::sort(node.labels);  // as the scheduler keeps them, so that a retry is equal
+    status = words.Finish("node NAME VCPUS GIB [KEY=VALUE]...");
+    status.Update(scheduler::Encode(node, decision_ += kNode));
+  } else if (verb == "affinity" || verb == "anti-affinity") {
+    scheduler::GroupSpec group = {.name = std::string(words.Next()), .rules = {{}}};  // kApart
+    if (verb == "affinity") group.rules[0].kind = scheduler::GroupRuleKind::kTogether;
+    status = words.Finish("affinity|anti-affinity GROUP");
+    status.Update(scheduler::Encode(group, decision_ += kGroup));
+  } else if (verb == "migrate" || verb == "finish") {
+    if (level < kMoveLevel) return absl::FailedPreconditionError("moves need feature level 1");
+    status = Move(verb, words);
+  }
+  absl::StrAppend(&(decision_ += kResponse), request);
+  return status;
 }
 
 absl::Status Cluster::Place(Words& words) {
@@ -105,77 +130,111 @@ absl::Status Cluster::Place(Words& words) {
   if (!config) return absl::ResourceExhaustedError("too many requests; retry later");
   words.Next(config->name);
   words.Next(config->tenant);
-  config->resources = words.Size();
-  if (absl::Status valid = words.Finish("place NAME TENANT VCPUS GIB"); !valid.ok()) return valid;
-
-  const auto known = vms_.find(Name(config->name));
-  const bool is_new = known == vms_.end();  // a retry gets the same response again
-  if (is_new && vms_.size() == kMaxVms) return absl::ResourceExhaustedError("too many VMs");
-  const absl::StatusOr<scheduler::PlacedVm> placed =
-      is_new ? scheduler_.PlaceConfig(*config, {.id = last_id_ + 1})
-             : *scheduler_.FindById(known->second.id);
-  if (!placed.ok()) return placed.status();
-  CHECK_EQ(scheduler_.GetRecord(*placed, record_), absl::OkStatus());
-  const scheduler::PlaceRequest& vm = record_.request;
-  if (vm.tenant != config->tenant || vm.vm.resources != config->resources) {
-    return absl::AlreadyExistsError("another VM has this name");
+  config->spec.resources = words.Size();
+  while (!words.empty()) {
+    if (words.Skip("in:")) {
+      words.Next(config->groups.emplace_back());
+    } else if (words.Skip("on:")) {
+      const auto [key, value] = words.Label();
+      config->spec.required.push_back({.key = key, .values = {value}});
+    } else {
+      config->labels.push_back(words.Label());
+    }
   }
-  AppendVm(decision_, vm);
+  if (absl::Status read = words.Finish("place NAME TENANT VCPUS GIB ..."); !read.ok()) return read;
+
+  if (const auto known = vms_.find(Name(config->name)); known != vms_.end()) {
+    WriteVm(kResponse, *scheduler_.FindById(known->second.id));
+    const scheduler::PlaceRequest& vm = record_.request;
+    const bool is_retry = vm.tenant == config->tenant && vm.vm == config->spec &&
+                          vm.labels == config->labels && vm.groups == config->groups;
+    return is_retry ? absl::OkStatus() : absl::AlreadyExistsError("another VM has this name");
+  }
+  if (vms_.size() == kMaxVms) return absl::ResourceExhaustedError("too many VMs");
+  const auto placed = scheduler_.PlaceConfig(*config, {.id = last_id_ + 1});
+  if (!placed.ok()) return placed.status();
+  WriteVm(kVm, *placed);
+  WriteVm(kResponse, *placed);
+  scheduler_.Remove(*placed);
   return absl::OkStatus();
 }
 
-absl::StatusOr<absl::string_view> Cluster::Apply(absl::string_view decision) {
-  record_.request.tenant.clear();
-  Words words(decision);
-  const absl::string_view verb = words.Next();
-  absl::Status status;
-  if (verb == "node") {
-    status = ApplyNode(words);
-  } else if (verb == "vm") {
-    status = ApplyVm(words);
-  } else if (verb == "removed") {
-    status = ApplyRemoval(words);
-  } else if (verb != "error:") {
-    status = absl::DataLossError("unknown decision");
+absl::Status Cluster::Move(absl::string_view verb, Words& words) {
+  const auto vm = scheduler_.FindById(words.Number());
+  const scheduler::NodeId node = scheduler_.fleet().Find(words.Next());
+  if (absl::Status valid = words.Finish("migrate|finish ID NODE"); !valid.ok()) return valid;
+  if (!vm || node == scheduler::kNoNode) return absl::NotFoundError("no such VM or node");
+  const auto begun = scheduler_.FindMove(*vm);
+  const bool is_target = node == (begun ? begun->to.node : vm->node());
+  if (verb == "finish") {
+    if (!is_target && node != vm->node()) return absl::NotFoundError("the VM is not on this node");
+    if (begun) WriteVm(is_target ? kConfirmation : kAbort, *vm);
+  } else if (!is_target) {  // else a retry
+    auto step = scheduler_.PlanMigration(*vm, node);
+    if (step.ok()) step = scheduler_.BeginMoves(*step);
+    if (!step.ok()) return step.status();
+    for (const scheduler::Move& move : *step) {
+      WriteVm(kMove, *scheduler_.FindBySlot(move.vm));
+      CHECK_EQ(scheduler_.AbortMove(move), absl::OkStatus());
+    }
   }
-  if (!status.ok()) return status;
-  return record_.request.tenant;
+  return absl::OkStatus();
 }
 
-absl::Status Cluster::ApplyNode(Words& words) {
-  const scheduler::NodeSpec node = {.name = std::string(words.Next()), .capacity = words.Size()};
-  if (absl::Status valid = words.Finish("node NAME VCPUS GIB"); !valid.ok()) return valid;
-  const scheduler::Fleet& fleet = scheduler_.fleet();
-  const scheduler::NodeId known = fleet.Find(node.name);
-  const bool is_retry = fleet.Contains(known) && fleet.spec(known).capacity == node.capacity;
+// A record names its node, because a NodeId is valid in only one Scheduler.
+void Cluster::WriteVm(char kind, const scheduler::PlacedVm& vm) {
+  CHECK_EQ(scheduler_.GetRecord(vm, record_), absl::OkStatus());
+  decision_ += kind;
+  if (kind == kResponse) return Describe(record_, decision_);
+  CHECK_EQ(scheduler::Encode(record_, decision_), absl::OkStatus());
+}
+
+absl::StatusOr<absl::string_view> Cluster::Apply(absl::string_view decision, OnChange on_change) {
+  while (!decision.empty() && decision[0] >= kResponse && decision[0] <= kAbort) {
+    const char kind = decision[0];
+    decision.remove_prefix(1);
+    if (kind == kResponse) return decision;
+    const absl::Status status = kind == kNode    ? ApplyNode(decision)
+                                : kind == kGroup ? ApplyGroup(decision)
+                                                 : ApplyVm(kind, decision, on_change);
+    if (!status.ok()) return status;
+  }
+  return absl::DataLossError("unknown decision");
+}
+
+absl::Status Cluster::ApplyNode(absl::string_view& in) {
+  scheduler::NodeSpec node;
+  if (absl::Status read = scheduler::Decode(in, node); !read.ok()) return read;
+  const scheduler::NodeId known = scheduler_.fleet().Find(node.name);
+  const bool is_retry = known != scheduler::kNoNode && scheduler_.fleet().spec(known) == node;
   return is_retry ? absl::OkStatus() : scheduler_.AddNode(node).status();
 }
 
-absl::Status Cluster::ApplyVm(Words& words) {
-  scheduler::PlaceRequest& vm = record_.request;
-  vm.id = words.Number();
-  words.Next(vm.name);
-  words.Next(vm.tenant);
-  vm.vm.resources = words.Size();
-  words.Next(vm.node);
-  absl::Status status = words.Finish("vm ID NAME TENANT VCPUS GIB NODE");
-  if (status.ok() && !scheduler_.FindById(vm.id)) status = scheduler_.Restore(record_).status();
-  if (!status.ok()) return status;
-  vms_[Name(vm.name)] = {.id = vm.id, .tenant = Tenants().Intern(vm.tenant).value()};
-  last_id_ = std::max(last_id_, vm.id);
-  return absl::OkStatus();
+absl::Status Cluster::ApplyGroup(absl::string_view& in) {
+  scheduler::GroupSpec group;
+  absl::Status status = scheduler::Decode(in, group);
+  if (status.ok()) status = scheduler_.DefineGroup(group.name, group.rules);
+  return absl::IsAlreadyExists(status) ? scheduler_.SetGroupRules(group.name, group.rules) : status;
 }
 
-absl::Status Cluster::ApplyRemoval(Words& words) {
-  const uint64_t id = words.Number();
-  if (absl::Status valid = words.Finish("removed ID"); !valid.ok()) return valid;
-  last_id_ = std::max(last_id_, id);
-  if (const auto vm = scheduler_.FindById(id)) {
-    CHECK_EQ(scheduler_.GetRecord(*vm, record_), absl::OkStatus());
-    vms_.erase(Name(record_.request.name));
-    scheduler_.Remove(*vm);
-  }
-  return absl::OkStatus();
+absl::Status Cluster::ApplyVm(char kind, absl::string_view& in, OnChange on_change) {
+  if (absl::Status read = scheduler::Decode(in, record_); !read.ok()) return read;
+  on_change(record_.request.tenant);
+  const auto old = scheduler_.FindById(record_.request.id);
+  if (kind == kAbort) return scheduler_.AbortMove(*scheduler_.FindMove(*old));
+  if (kind == kConfirmation) return scheduler_.ConfirmMove(*scheduler_.FindMove(*old)).status();
+  if (old) scheduler_.Remove(*old);
+  vms_.erase(Name(record_.request.name));
+  if (kind == kRemoval) return absl::OkStatus();
+  const absl::StatusOr<scheduler::PlacedVm> vm = scheduler_.Restore(record_);
+  if (vm.ok()) Index(*vm);
+  return vm.status();
+}
+
+void Cluster::Index(const scheduler::PlacedVm& vm) {
+  CHECK_EQ(scheduler_.GetRecord(vm, record_), absl::OkStatus());
+  vms_[Name(record_.request.name)] = {vm.id, Tenants().Intern(record_.request.tenant).value()};
+  last_id_ = std::max(last_id_, vm.id);
 }
 
 std::string Cluster::List(absl::string_view tenant) const {
@@ -189,21 +248,23 @@ std::string Cluster::List(absl::string_view tenant) const {
   scheduler::Scheduler::VmRecord record;
   for (const uint64_t id : ids) {
     CHECK_EQ(scheduler_.GetRecord(*scheduler_.FindById(id), record), absl::OkStatus());
-    AppendVm(lines, record.request);
+    Describe(record, lines);
     lines += '\n';
   }
   return lines;
 }
 
 std::string Cluster::Save() const {
-  std::string lines = absl::StrCat("removed ", last_id_, "\n");  // restores last_id_
-  const scheduler::Fleet& fleet = scheduler_.fleet();
-  for (size_t row = 0; row < fleet.rows(); ++row) {
-    const scheduler::NodeId node = scheduler::Fleet::IdOfRow(row);
-    if (!fleet.Contains(node)) continue;
-    absl::StrAppend(&lines, "node ", fleet.name(node));
-    AppendSize(lines, fleet.spec(node).capacity);
-    lines += '\n';
+  std::string saved;
+  CHECK_EQ(scheduler::Encode(scheduler_, saved), absl::OkStatus());
+  return saved + std::to_string(last_id_);
+}
+
+absl::Status Cluster::Load(absl::string_view saved) {
+  if (absl::Status read = scheduler::Decode(saved, scheduler_); !read.ok()) return read;
+  if (!absl::SimpleAtoi(saved, &last_id_)) return absl::DataLossError("the last ID is missing");
+  for (size_t row = 0; row < scheduler_.fleet().rows(); ++row) {
+    for (const auto& vm : scheduler_.VmsOn(scheduler::Fleet::IdOfRow(row))) Index(vm);
   }
-  return lines + List("");
+  return absl::OkStatus();
 }

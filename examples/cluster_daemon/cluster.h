@@ -1,4 +1,4 @@
-// The daemon's state: nodes and VMs. Requests, decisions and snapshots are lines of text.
+// The daemon's state: nodes, groups and VMs. Requests and responses are lines of text.
 #ifndef CLUSTER_DAEMON_CLUSTER_H_
 #define CLUSTER_DAEMON_CLUSTER_H_
 
@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "memory_optimization/counted_string_pool.h"
 #include "memory_optimization/flat_map.h"
 #include "memory_optimization/inline_string.h"
@@ -14,26 +15,29 @@
 
 using VmName = blixard::memory::InlineString<blixard::scheduler::kMaxNameBytes>;
 
-//   Request                       Decision, which is also the response
-//   node NAME VCPUS GIB           node NAME VCPUS GIB
-//   place NAME TENANT VCPUS GIB   vm ID NAME TENANT VCPUS GIB NODE
-//   remove ID                     removed ID
-//   one that is refused           error: MESSAGE
+//   node NAME VCPUS GIB [KEY=VALUE]...        adds a node with labels
+//   affinity|anti-affinity GROUP              defines a group
+//   place NAME TENANT VCPUS GIB [OPTION]...   label KEY=VALUE, selector on:KEY=VALUE, in:GROUP
+//   remove ID
+//   migrate ID NODE                           also books NODE, for the VM and its affinity group
+//   finish ID NODE                            ends that VM's move, on its source or its target
 //
 // Every request is safe to retry. Copyable. Not thread-safe.
 class Cluster {
  public:
   static constexpr size_t kMaxVms = 100'000;  // the state must fit in memory
-  static constexpr size_t kMaxDecisionBytes = 512;
+  static constexpr uint32_t kMoveLevel = 1;   // the feature level of migrate and finish
+  using OnChange = absl::FunctionRef<void(const std::string& tenant)>;
 
-  // On the leader: decides and applies the request. The result is valid until the next call.
-  absl::string_view Decide(absl::string_view request);
-  // On every replica: books a decision or a line of a snapshot, and decides nothing. Returns the
-  // tenant whose VMs it concerns, if any, which is valid until the next call.
-  absl::StatusOr<absl::string_view> Apply(absl::string_view decision);
+  // On the leader: decides and books the request. The decision has at most `max_bytes`, which must
+  // be 512 or more, and is valid until the next call.
+  absl::string_view Decide(absl::string_view request, uint32_t level, size_t max_bytes);
+  // On every replica: books a decision and chooses nothing. Returns the response, which is its end.
+  absl::StatusOr<absl::string_view> Apply(absl::string_view decision, OnChange on_change);
 
   std::string List(absl::string_view tenant) const;  // one "vm" line per VM; "" for all tenants
-  std::string Save() const;                          // the lines that rebuild this state
+  std::string Save() const;
+  absl::Status Load(absl::string_view saved);  // into an empty Cluster
 
  private:
   struct Vm {
@@ -42,11 +46,14 @@ class Cluster {
   };
   class Words;
 
-  absl::Status Choose(absl::string_view request);
+  absl::Status Choose(absl::string_view request, uint32_t level);
   absl::Status Place(Words& words);
-  absl::Status ApplyNode(Words& words);
-  absl::Status ApplyVm(Words& words);
-  absl::Status ApplyRemoval(Words& words);
+  absl::Status Move(absl::string_view verb, Words& words);
+  void WriteVm(char kind, const blixard::scheduler::PlacedVm& vm);
+  absl::Status ApplyNode(absl::string_view& in);
+  absl::Status ApplyGroup(absl::string_view& in);
+  absl::Status ApplyVm(char kind, absl::string_view& in, OnChange on_change);
+  void Index(const blixard::scheduler::PlacedVm& vm);
 
   blixard::scheduler::Scheduler scheduler_;
   blixard::memory::FlatMap<VmName, Vm> vms_;

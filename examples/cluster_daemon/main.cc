@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <iostream>
 #include <mutex>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -21,10 +22,11 @@ namespace rpc = blixard::rpc;
 
 namespace {
 
-constexpr const char* kUsage = R"(Usage: cluster_daemon ID DIRECTORY ADDRESS...
+constexpr const char* kUsage = R"(Usage: cluster_daemon ID DIRECTORY ADDRESS... [--join]
 Runs replica ID, counted from 1, of the replicas at the addresses, until its input ends.
   cluster_daemon 1 data/1 127.0.0.1:7001 127.0.0.1:7002 127.0.0.1:7003
-Requests to the leader: node NAME VCPUS GIB, place NAME TENANT VCPUS GIB, remove ID
+The address - skips an ID. With --join, the replica waits to replace a member.
+Requests to the leader: replace OLD_ID ID ADDRESS, and those in cluster.h
 Requests to any replica: list [TENANT], leader, allocations
 Exit codes: 1 if the replica fails, 2 for bad arguments.
 )";
@@ -32,6 +34,10 @@ Exit codes: 1 if the replica fails, 2 for bad arguments.
 // The log in memory grows up to these limits. They are small, so that a short run reaches them.
 constexpr uint64_t kSnapshotEntries = 2000;
 constexpr uint64_t kRetainedBytes = 64 << 10;  // for followers that lag behind a snapshot
+
+std::string Refusal(const absl::Status& status) {
+  return (absl::IsInvalidArgument(status) ? "error: " : "retry: ") + std::string(status.message());
+}
 
 // Like raft::ProposeAndWait, but it does not allocate. For one thread.
 class Proposer final : public raft::ProposalListener {
@@ -43,10 +49,7 @@ class Proposer final : public raft::ProposalListener {
     proposal->request = request;
     proposal->listener = this;
     is_done_ = false;
-    if (const absl::Status status = replica.Propose(proposal); !status.ok()) {
-      response_ = absl::IsInvalidArgument(status) ? "error: " : "retry: ";
-      return response_ += std::string(status.message());
-    }
+    if (absl::Status sent = replica.Propose(proposal); !sent.ok()) return response_ = Refusal(sent);
     std::unique_lock lock(mutex_);
     done_.wait(lock, [this] { return is_done_; });
     return response_;
@@ -74,11 +77,31 @@ void FillPools() {
   std::vector<memory::Buffer> entries(2 * kSnapshotEntries);
   for (auto& proposal : proposals) {
     proposal = raft::AcquireRaftProposal();
-    proposal->request.reserve(Cluster::kMaxDecisionBytes);
-    proposal->outcome.reserve(Cluster::kMaxDecisionBytes);
+    proposal->request.reserve(512);
+    proposal->outcome.reserve(512);
   }
   for (auto& message : messages) (message = raft::AcquireMessage())->entries.reserve(16);
-  for (auto& entry : entries) entry = memory::BufferPool::Default().Acquire(64).value();
+  for (const size_t bytes : {128, 256}) {  // of a removal and of a placement
+    for (auto& entry : entries) entry = memory::BufferPool::Default().Acquire(bytes).value();
+  }
+}
+
+// Safe to retry.
+std::string Replace(raft::Replica& replica, const std::string& arguments) {
+  using enum raft::MemberChangeType;
+  uint64_t old_id = 0, new_id = 0;
+  std::string address;
+  std::istringstream(arguments) >> old_id >> new_id >> address;
+  const raft::ReplicaId leaving{old_id}, joining{new_id};
+  const raft::Configuration now = replica.Status().node.configuration;
+  if (address.empty() || (!now.IsJoint() && now.HasVoter(leaving) == now.HasVoter(joining))) {
+    return "error: want replace OLD_ID ID ADDRESS, with a voter and a new replica";
+  }
+  const raft::ConfigurationChange add = {.changes = {{kAddLearner, joining, address}}};
+  const raft::ConfigurationChange swap = {.changes = {{kAddVoter, joining}, {kRemove, leaving}}};
+  absl::Status status = now.HasVoter(joining) ? absl::Status() : ChangeMembersAndWait(replica, add);
+  if (status.ok()) status = ChangeMembersAndWait(replica, swap);
+  return status.ok() ? "ok" : Refusal(status);
 }
 
 void Serve(raft::Replica& replica, ReplicatedCluster& cluster) {
@@ -89,13 +112,15 @@ void Serve(raft::Replica& replica, ReplicatedCluster& cluster) {
     } else if (line == "allocations") {                      // of all threads so far
       if (!memory::AllocationHookLinked()) std::cout << "not counted: ";
       std::cout << memory::CollectAllocationReport().totals.allocations;
+    } else if (line.starts_with("replace ")) {
+      std::cout << Replace(replica, line.substr(8));
     } else if (line != "list" && !line.starts_with("list ")) {
       std::cout << proposer.Propose(replica, line);
     } else if (const absl::Status read = raft::AwaitReadable(replica, absl::Seconds(5));
                read.ok()) {
       std::cout << *cluster.List(line == "list" ? "" : line.substr(5)) << "end";
     } else {
-      std::cout << "retry: " << read.message();
+      std::cout << Refusal(read);
     }
   }
 }
@@ -116,7 +141,10 @@ int main(int argc, char** argv) {
   ReplicatedCluster cluster;  // must outlive the server
   rpc::RaftServerOptions options = {
       .id = raft::ReplicaId{id}, .directory = argv[2], .planner = &cluster};
-  for (int i = 3; i < argc; ++i) options.peers[raft::ReplicaId{options.peers.size() + 1}] = argv[i];
+  options.join = argv[argc - 1] == std::string("--join");
+  for (int i = 3; i < argc - options.join; ++i) {
+    if (argv[i] != std::string("-")) options.peers[static_cast<raft::ReplicaId>(i - 2)] = argv[i];
+  }
   options.config.snapshot_entries = kSnapshotEntries;
   options.config.max_retained_bytes = kRetainedBytes;
   options.on_failure = [](const absl::Status& failure) {

@@ -2,7 +2,6 @@
 
 #include <glog/logging.h>
 
-#include "absl/strings/str_split.h"
 #include "raft/runtime/pass_through_planner.h"
 #include "raft/runtime/snapshot_bytes.h"
 
@@ -26,11 +25,11 @@ size_t ReplicatedCluster::Plan(raft::LogIndex /*index*/,
                                absl::Span<const absl::string_view> requests,
                                memory::Buffer& payload) {
   payload.Resize(0);
+  // Deciding changes planned_, so the largest decision and its length must still fit.
+  const size_t limit = payload.capacity() / 2;
   size_t taken = 0;
-  // Deciding changes planned_, so first make sure that the decision and its length will fit.
-  while (taken < requests.size() &&
-         payload.size() + sizeof(uint32_t) + Cluster::kMaxDecisionBytes <= payload.capacity()) {
-    raft::AppendPassThroughRequests({planned_->Decide(requests[taken++])}, payload);
+  while (taken < requests.size() && payload.size() + sizeof(uint32_t) <= limit) {
+    raft::AppendPassThroughRequests({planned_->Decide(requests[taken++], level_, limit)}, payload);
   }
   return taken;
 }
@@ -38,15 +37,15 @@ size_t ReplicatedCluster::Plan(raft::LogIndex /*index*/,
 void ReplicatedCluster::Apply(raft::EntryId /*id*/, absl::string_view payload,
                               raft::OutcomeSink& outcomes) {
   const std::lock_guard lock(mutex_);
+  const auto invalidate = [this](const std::string& tenant) { lists_.Invalidate(tenant); };
   raft::PassThroughReader decisions(payload);
   for (size_t position = 0; const auto decision = decisions.Next().value(); ++position) {
     // The leader has applied it to the same state, so going on after an error would diverge.
-    const absl::StatusOr<absl::string_view> tenant = applied_.Apply(*decision);
-    CHECK(tenant.ok()) << *decision << ": " << tenant.status();
-    lists_.Invalidate({tenant->data(), tenant->size()});
-    lists_.Invalidate("");
-    outcomes.Set(position, *decision);
+    const absl::StatusOr<absl::string_view> response = applied_.Apply(*decision, invalidate);
+    CHECK_EQ(response.status(), absl::OkStatus());
+    outcomes.Set(position, *response);
   }
+  lists_.Invalidate("");
 }
 
 std::unique_ptr<raft::StateView> ReplicatedCluster::Freeze() {
@@ -55,13 +54,10 @@ std::unique_ptr<raft::StateView> ReplicatedCluster::Freeze() {
 }
 
 absl::Status ReplicatedCluster::Restore(raft::SnapshotSource& source) {
-  const absl::StatusOr<std::string> lines = raft::ReadAll(source);
-  if (!lines.ok()) return lines.status();
+  const absl::StatusOr<std::string> saved = raft::ReadAll(source);
+  if (!saved.ok()) return saved.status();
   Cluster restored;
-  for (const absl::string_view line : absl::StrSplit(*lines, '\n', absl::SkipEmpty())) {
-    const absl::Status status = restored.Apply(line).status();
-    if (!status.ok()) return absl::DataLossError(status.message());
-  }
+  if (absl::Status loaded = restored.Load(*saved); !loaded.ok()) return loaded;
   const std::lock_guard lock(mutex_);
   applied_ = restored;
   lists_.Clear();

@@ -2,6 +2,7 @@
 #ifndef CLUSTER_DAEMON_REPLICATED_CLUSTER_H_
 #define CLUSTER_DAEMON_REPLICATED_CLUSTER_H_
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -26,11 +27,14 @@ class ReplicatedCluster final : public blixard::raft::Planner, public blixard::r
              blixard::raft::OutcomeSink& outcomes) override;
   std::unique_ptr<blixard::raft::StateView> Freeze() override;
   absl::Status Restore(blixard::raft::SnapshotSource& source) override;
+  uint32_t newest_level() const override { return Cluster::kMoveLevel; }
+  void SetLevel(const blixard::raft::FeatureLevel& level) override { level_ = level.state_machine; }
 
  private:
   // While this replica leads: the applied state plus the decisions in flight. Only the planner
   // uses it.
   std::optional<Cluster> planned_;
+  std::atomic<uint32_t> level_ = 0;  // not part of that copy, since it can rise within a term
 
   std::mutex mutex_;
   Cluster applied_;  // guarded by mutex_

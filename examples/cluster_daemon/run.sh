@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Usage: run.sh COMMAND...   e.g. run.sh build/cluster_daemon, or run.sh bazel-bin/cluster_daemon
-# Starts three replicas on loopback, places VMs, kills the leader, checks that all replicas have what was acknowledged,
-# and counts allocations. Exits with 1 if a check fails, and with 2 without a command.
+# Starts three replicas on loopback, places VMs, kills the leader, replaces a member, checks that all replicas have what
+# was acknowledged, and counts allocations. Exits with 1 if a check fails, and with 2 without a command.
 set -euo pipefail
 if [ $# -eq 0 ] || [ "$1" = --help ]; then
   sed -n '2,4s/^# //p' "$0"
@@ -10,7 +10,7 @@ fi
 daemon=("$@")
 work=$(mktemp -d)
 host=127.$((($$ >> 16) + 1)).$((($$ >> 8) % 256)).$(($$ % 256)) # of this run alone
-pids=() to=() from=() leader=1
+pids=() to=() from=() leader=1 addresses=("$host":2700{1,2,3})
 trap 'kill -9 "${pids[@]}" 2>/dev/null || true; rm -rf "$work"' EXIT
 trap '' PIPE
 
@@ -20,12 +20,12 @@ fail() {
   exit 1
 }
 
-# start ID
+# start ID [--join]
 start() {
   local input output
   rm -f "$work/$1".{in,out}
   mkfifo "$work/$1".{in,out}
-  "${daemon[@]}" "$1" "$work/$1" "$host":2700{1,2,3} <"$work/$1.in" >"$work/$1.out" 2>>"$work/$1.log" &
+  "${daemon[@]}" "$1" "$work/$1" "${addresses[@]}" "${@:2}" <"$work/$1.in" >"$work/$1.out" 2>>"$work/$1.log" &
   pids[$1]=$!
   disown
   exec {input}>"$work/$1.in" {output}<"$work/$1.out"
@@ -47,7 +47,7 @@ propose() {
       [[ $response == retry:* ]] || return 0
       sleep 0.05
     fi
-    leader=$((leader % 3 + 1))
+    leader=$((leader % 4 + 1))
   done
   fail "no leader took: $1"
 }
@@ -77,13 +77,13 @@ compare() {
 churn() {
   local id vm
   allocations=0
-  for id in 1 2 3; do ask $id allocations && allocations=$((allocations - ${response##* })); done
+  for id in "${!pids[@]}"; do ask "$id" allocations && allocations=$((allocations - ${response##* })); done
   for ((vm = 0; vm < $1; vm++)); do
     propose "place a-short-lived-vm-$((1000 + vm)) tenant-$((vm % 3)) $((1 << vm % 4)) 4"
     response=${response#vm }
     propose "remove ${response%% *}"
   done
-  for id in 1 2 3; do ask $id allocations && allocations=$((allocations + ${response##* })); done
+  for id in "${!pids[@]}"; do ask "$id" allocations && allocations=$((allocations + ${response##* })); done
 }
 
 for id in 1 2 3; do start $id; done
@@ -97,7 +97,14 @@ echo "killed the leader, replica $killed"
 place 101 200
 start "$killed"
 echo "restarted replica $killed"
-for id in 1 2 3; do compare $id; done
+
+addresses+=("$host:27004")
+start 4 --join
+propose "replace 1 4 ${addresses[3]}"
+kill -9 "${pids[1]}"
+unset "pids[1]"
+echo "replaced replica 1 by replica 4"
+for id in "${!pids[@]}"; do compare "$id"; done
 
 # The log grows until its first snapshot. After that, only snapshots, new log files, elections and new peaks of the
 # pools and queues allocate, so a round is repeated if one of those falls into it.

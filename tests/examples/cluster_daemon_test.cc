@@ -5,9 +5,11 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <cstdlib>
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,12 +21,23 @@
 #include "raft/runtime/blocking_calls.h"
 #include "raft/runtime/local_transport.h"
 #include "raft/runtime/replica_on_disk.h"
+#include "raft/testing/state_machine_checker.h"
 #include "tests/raft/storage/volatile_directory.h"
+#include "tests/seed.h"
 
 namespace blixard::raft {
 namespace {
 
 using testing::StartsWith;
+
+constexpr absl::string_view kLevelError = "error: moves need feature level 1";
+
+std::string Labels(int count) {
+  std::string labels;
+  for (int i = 0; i < count; ++i)
+    absl::StrAppend(&labels, " annotation-", 10 + i, "=some-ordinary-value");
+  return labels;
+}
 
 bool Eventually(const std::function<bool()>& holds) {
   for (const absl::Time end = absl::Now() + absl::Seconds(60); absl::Now() < end;) {
@@ -46,20 +59,22 @@ class ClusterDaemonTest : public testing::Test {
  protected:
   static constexpr std::array<uint64_t, 3> kIds = {1, 2, 3};
 
-  ClusterDaemonTest() {
-    for (const uint64_t id : kIds) Start(id);
+  // The replica `holding` keeps the group at level 0, like an older release.
+  explicit ClusterDaemonTest(uint64_t holding = 0) {
+    for (const uint64_t id : kIds) Start(id, /*holds_level=*/id == holding);
   }
   ~ClusterDaemonTest() override {
     for (const uint64_t id : kIds) Stop(id);
   }
 
-  void Start(uint64_t id) {
+  void Start(uint64_t id, bool holds_level = false) {
     Member& member = members_[id];
     member.on_disk =
         ReplicaOnDisk::Start(
             {.cluster = ClusterId{1},
              .id = ReplicaId{id},
              .voters = {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}},
+             .holds_level = holds_level,
              .snapshot_entries = 100},
             {.directory = absl::StrCat(directory_.path(), "/", id),
              .reserve_bytes = 0,
@@ -91,6 +106,25 @@ class ClusterDaemonTest : public testing::Test {
       return false;
     });
     return response.value();
+  }
+
+  // The level rises shortly after the members allow it.
+  std::string AskAtLevel1(const std::string& request) {
+    std::string response;
+    Eventually([&] { return (response = Ask(request)) != kLevelError; });
+    return response;
+  }
+
+  void RestartFromSnapshot(uint64_t id) {
+    Ask("affinity filler");
+    const uint64_t taken = replica(id).Status().counters.snapshots.taken;
+    // The second snapshot has certainly begun after this call.
+    ASSERT_TRUE(Eventually([&] {
+      for (int i = 0; i < 20; ++i) Ask("affinity filler");
+      return replica(id).Status().counters.snapshots.taken > taken + 1;
+    }));
+    Stop(id);
+    Start(id);
   }
 
   std::string List(uint64_t id, const std::string& tenant = "") {
@@ -193,12 +227,115 @@ TEST_F(ClusterDaemonTest, CachedListsFollowEveryChange) {
   ExpectEverywhere("vm 2 web-2 other 1 1 a\n");
 }
 
-TEST(ClusterDaemonStateTest, BadRequestsChangeNothing) {
-  Cluster cluster, follower;
-  for (const char* request : {"node a 8 16", "place web acme 1 1"}) {
-    ASSERT_TRUE(follower.Apply(cluster.Decide(request)).ok());
+TEST_F(ClusterDaemonTest, LongDecisionIsReplicatedWhole) {
+  Ask("node a 64 64");
+  std::string vms;
+  int id = 0;
+  for (const std::string name : {"web", "frontend", "frontend-eu-west-1"}) {
+    for (const int count : {10, 20, 64}) {
+      const std::string vm = absl::StrCat(name, "-", count, " acme 1 1");
+      const std::string line = absl::StrCat("vm ", ++id, " ", vm, " a", Labels(count));
+      EXPECT_EQ(Ask("place " + vm + Labels(count)), line);
+      vms += line + "\n";
+    }
   }
-  const std::string before = cluster.Save();
+  EXPECT_THAT(Ask("place too-many acme 1 1" + Labels(65)), StartsWith("error: labels"));
+  ExpectEverywhere(vms);
+  RestartFromSnapshot(1);
+  ExpectEverywhere(vms);
+}
+
+TEST_F(ClusterDaemonTest, DecisionThatExceedsAnEntryIsRefusedAndLeavesNoTrace) {
+  for (const char* request : {"node a 100 100", "affinity near"}) Ask(request);
+  std::string vms;
+  for (int i = 0; i < 100; ++i) {
+    vms += Ask(absl::StrCat("place g", i, " acme 1 1 in:near", Labels(20))) + "\n";
+  }
+  Ask("node b 100 100");
+  for (const uint64_t id : kIds) {
+    Lead(id);
+    EXPECT_THAT(AskAtLevel1("migrate 1 b"),
+                StartsWith("error: decision: want at most 32768 bytes"));
+  }
+  EXPECT_EQ(Ask("place big acme 100 100"), "vm 101 big acme 100 100 b") << "b is still empty";
+  ExpectEverywhere(vms + "vm 101 big acme 100 100 b\n");
+}
+
+TEST_F(ClusterDaemonTest, MigrationOutlivesItsLeaderAndASnapshot) {
+  for (const char* request : {"node a 8 16", "affinity near", "place web acme 2 4 in:near",
+                              "place db other 2 4 in:near", "node b 8 16"}) {
+    Ask(request);
+  }
+  ExpectEverywhere("vm 2 db other 2 4 a\n", "other");
+  EXPECT_EQ(AskAtLevel1("migrate 1 b"), "migrate 1 b");
+  ExpectEverywhere("vm 2 db other 2 4 a>b\n", "other");
+  RestartFromSnapshot(2);
+  Lead(2);
+  EXPECT_EQ(Ask("migrate 1 b"), "migrate 1 b") << "a retry";
+  EXPECT_THAT(Ask("place big acme 5 1"), StartsWith("error: 0 of 2")) << "both ends are booked";
+  for (const char* request : {"finish 1 b", "finish 1 b", "migrate 1 b"})
+    EXPECT_EQ(Ask(request), request);
+  ExpectEverywhere("vm 1 web acme 2 4 b\nvm 2 db other 2 4 a>b\n");
+  EXPECT_THAT(Ask("finish 1 a"), StartsWith("error: "));
+  for (const char* request : {"finish 2 a", "finish 2 a"}) EXPECT_EQ(Ask(request), request);
+  ExpectEverywhere("vm 1 web acme 2 4 b\nvm 2 db other 2 4 a\n");
+  EXPECT_THAT(Ask("place big acme 6 1"), StartsWith("vm 3 ")) << "the source is free again";
+  EXPECT_THAT(Ask("place big-2 acme 6 1"), StartsWith("vm 4 ")) << "and the abandoned target";
+}
+
+class ClusterDaemonUpgradeTest : public ClusterDaemonTest {
+ protected:
+  ClusterDaemonUpgradeTest() : ClusterDaemonTest(/*holding=*/3) {}
+};
+
+TEST_F(ClusterDaemonUpgradeTest, PlannerSeesALevelThatRisesWithinItsTerm) {
+  Lead(1);
+  for (const char* request : {"node a 8 16", "place web acme 2 4", "node b 8 16"}) Ask(request);
+  EXPECT_EQ(Ask("migrate 1 b"), kLevelError);
+  Stop(3);
+  Start(3);
+  EXPECT_EQ(AskAtLevel1("migrate 1 b"), "migrate 1 b");
+  ExpectEverywhere("vm 1 web acme 2 4 a>b\n");
+}
+
+// A leader and a follower without Raft.
+class ClusterDaemonStateTest : public testing::Test {
+ protected:
+  std::string Ask(const std::string& request, size_t max_bytes = 32 << 10) {
+    const absl::string_view decision = leader_.Decide(request, Cluster::kMoveLevel, max_bytes);
+    EXPECT_LE(decision.size(), max_bytes);
+    const std::string response(follower_.Apply(decision, [](const std::string&) {}).value());
+    EXPECT_EQ(leader_.Save(), follower_.Save()) << request;
+    return response;
+  }
+
+  Cluster leader_, follower_;
+};
+
+TEST_F(ClusterDaemonStateTest, SelectorsAndGroupsConstrainPlacement) {
+  for (const char* request :
+       {"node a 8 16 zone=north rack=1", "node b 8 16 zone=south", "node a 8 16 zone=north rack=1",
+        "anti-affinity db", "anti-affinity db"}) {
+    EXPECT_EQ(Ask(request), request);
+  }
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    EXPECT_EQ(Ask("place db-1 acme 1 1 z=1 on:zone=south in:db a=2"),
+              "vm 1 db-1 acme 1 1 b z=1 a=2");
+    EXPECT_EQ(Ask("place db-2 acme 1 1 in:db on:zone=north on:rack=1"), "vm 2 db-2 acme 1 1 a");
+  }
+  EXPECT_THAT(Ask("place db-3 acme 1 1 in:db"), StartsWith("error: 0 of 2 nodes fit"));
+  EXPECT_THAT(Ask("migrate 1 a"), StartsWith("error: "));
+}
+
+TEST_F(ClusterDaemonStateTest, OversizedPlacementIsRefusedAndUsesNeitherCapacityNorId) {
+  Ask("node a 1 1");
+  EXPECT_THAT(Ask("place web acme 1 1" + Labels(20), 512), StartsWith("error: decision: want"));
+  EXPECT_EQ(Ask("place web acme 1 1", 512), "vm 1 web acme 1 1 a");
+}
+
+TEST_F(ClusterDaemonStateTest, BadRequestsChangeNothing) {
+  for (const char* request : {"node a 8 16", "place web acme 1 1"}) Ask(request);
+  const std::string before = leader_.Save();
   for (const std::string& request :
        std::vector<std::string>{"",
                                 " ",
@@ -222,27 +359,100 @@ TEST(ClusterDaemonStateTest, BadRequestsChangeNothing) {
                                 "remove 1 1",
                                 "vm 2 db acme 1 1 a",
                                 "removed 1",
+                                "node a 8 16 zone=north",
+                                "node b 8 16 zone",
+                                "node b 8 16 k=1 k=2",
+                                "node b 8 16" + Labels(300),
+                                "affinity",
+                                "affinity a b",
+                                "place web acme 1 1 app=web",
+                                "place db acme 1 1 app",
+                                "place db acme 1 1 =x",
+                                "place db acme 1 1 app=\x1b",
+                                "place db acme 1 1 in:missing",
+                                "place db acme 1 1 on:zone=north",
+                                "migrate 1",
+                                "migrate 1 missing",
+                                "migrate 2 a",
+                                "finish 2 a",
                                 std::string(4096, 'x')}) {
-    const absl::string_view decision = cluster.Decide(request);
-    EXPECT_THAT(std::string(decision), StartsWith("error: ")) << request;
-    EXPECT_TRUE(follower.Apply(decision).ok());
+    EXPECT_THAT(Ask(request), StartsWith("error: ")) << request;
   }
-  EXPECT_EQ(cluster.Save(), before);
-  EXPECT_EQ(follower.Save(), before);
+  EXPECT_EQ(leader_.Save(), before);
 }
 
-TEST(ClusterDaemonStateTest, SnapshotKeepsIdsOfRemovedVmsFromBeingReused) {
-  Cluster cluster, restored;
+TEST_F(ClusterDaemonStateTest, SnapshotKeepsIdsOfRemovedVmsFromBeingReused) {
   for (const char* request : {"node a 8 16", "place web acme 1 1", "place db acme 1 1", "remove 2"})
-    cluster.Decide(request);
-  for (const absl::string_view line : absl::StrSplit(cluster.Save(), '\n', absl::SkipEmpty())) {
-    ASSERT_TRUE(restored.Apply(line).ok()) << line;
+    Ask(request);
+  const std::string saved = leader_.Save();
+  leader_ = Cluster();
+  ASSERT_EQ(leader_.Load(saved), absl::OkStatus());
+  EXPECT_EQ(Ask("place web acme 1 1"), "vm 1 web acme 1 1 a");
+  EXPECT_EQ(Ask("place db acme 1 1"), "vm 3 db acme 1 1 a");
+  for (size_t size = 0; size < saved.size(); ++size) {
+    EXPECT_TRUE(absl::IsDataLoss(Cluster().Load(saved.substr(0, size)))) << size;
   }
-  EXPECT_EQ(restored.Decide("place db acme 1 1"), "vm 3 db acme 1 1 a");
-  EXPECT_FALSE(restored.Apply("vm 4 x acme 1 1 missing").ok());
 }
 
-TEST(ClusterDaemonStateTest, PlanDecidesOnlyWhatFitsIntoTheEntry) {
+TEST_F(ClusterDaemonStateTest, UnknownOrInapplicableDecisionIsAnError) {
+  Ask("node a 8 16");
+  const std::string placement(leader_.Decide("place web acme 1 1", 0, 512));
+  for (const std::string& decision : {placement, std::string(), std::string("\x7f")}) {
+    EXPECT_FALSE(Cluster().Apply(decision, [](const std::string&) {}).ok());
+  }
+}
+
+// The VMs are those that were acknowledged, IDs have no gaps, and no move is refused at level 1.
+absl::Status MatchesHistory(ReplicatedCluster& cluster, absl::Span<const AppliedRequest> history) {
+  std::set<int> want;
+  int last_id = 0;
+  for (const auto& [request, response, level] : history) {
+    if (response == kLevelError && level.state_machine > 0) return absl::InternalError(response);
+    if (response.starts_with("removed ")) want.erase(std::atoi(response.c_str() + 8));
+    if (!response.starts_with("vm ")) continue;
+    const int id = *want.insert(std::atoi(response.c_str() + 3)).first;
+    if (id > last_id && id != ++last_id) return absl::InternalError("skipped an ID: " + response);
+  }
+  std::set<int> listed;
+  const std::string lines = *cluster.List("");
+  for (const absl::string_view line : absl::StrSplit(lines, '\n', absl::SkipEmpty())) {
+    listed.insert(std::atoi(line.data() + 3));
+  }
+  return listed == want ? absl::OkStatus() : absl::InternalError("lists other VMs: " + lines);
+}
+
+TEST(ClusterDaemonPlannerTest, PassesTheCheckerWithSmallEntriesAndAnInvariant) {
+  const auto create = [] {
+    const auto cluster = std::make_shared<ReplicatedCluster>();
+    return CheckedReplica{cluster, cluster,
+                          [cluster](auto history) { return MatchesHistory(*cluster, history); }};
+  };
+  const auto next_request = [](memory::SplitMix& random, FeatureLevel) {
+    const std::string node = absl::StrCat(" n", random.Below(3));
+    const uint64_t vm = random.Below(30);
+    const std::string requests[] = {
+        "node" + node + " 32 32",
+        "affinity near",
+        absl::StrCat("remove ", vm),
+        absl::StrCat("place v", vm, " acme 1 1", vm % 2 == 0 ? " in:near" : "", Labels(vm % 9)),
+        absl::StrCat("migrate ", vm, node),
+        absl::StrCat("finish ", vm, node)};
+    return requests[random.Below(std::size(requests))];
+  };
+  for (uint64_t seed = TestSeed(); seed < TestSeed() + uint64_t{3}; ++seed) {
+    EXPECT_EQ(
+        CheckStateMachine(
+            {.create = create,
+             .next_request = next_request,
+             .seed = seed,
+             .steps = 500,
+             .config = {.max_request_bytes = 512, .max_batch_bytes = 1024, .async_planning = true},
+             .replay_delay = absl::ZeroDuration()}),
+        absl::OkStatus());
+  }
+}
+
+TEST(ClusterDaemonPlannerTest, PlanDecidesOnlyWhatFitsIntoTheEntry) {
   ReplicatedCluster cluster;
   cluster.BeginTerm(Term{1});
   std::vector<std::string> texts = {"node a 1000 1000"};

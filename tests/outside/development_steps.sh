@@ -29,7 +29,8 @@ for library in /usr/lib/*/libblixard_*.a; do
   all="$all $whole"
   g++ main.cc -Wl,--whole-archive $whole -Wl,--no-whole-archive $(pkg-config --libs "$name")
 done
-g++ main.cc -Wl,--whole-archive $all -Wl,--no-whole-archive $(pkg-config --libs blixard_allocation_hook blixard_raft_testing blixard_service blixard_agent)
+g++ main.cc -Wl,--whole-archive $all -Wl,--no-whole-archive \
+  $(pkg-config --libs blixard_allocation_hook blixard_raft_testing blixard_service blixard_agent)
 
 sh /packages/shared_object_steps.sh /usr
 
@@ -42,6 +43,7 @@ env --ignore-environment PATH="$PATH" ctest --test-dir embedding --output-on-fai
 # The cluster daemon, which needs no gRPC.
 cmake -S $examples/cluster_daemon -B cluster_daemon
 cmake --build cluster_daemon --parallel "$(nproc)"
+cluster_daemon/cluster_test
 $examples/cluster_daemon/run.sh cluster_daemon/cluster_daemon
 ldd cluster_daemon/cluster_daemon >loaded
 fails grep -E 'lib(grpc|protobuf|ssl)' loaded

@@ -18,5 +18,6 @@ add_executable(open_file_with_debians_abseil EXCLUDE_FROM_ALL)
 target_link_libraries(open_file_with_debians_abseil PRIVATE with_debians_abseil blixard::memory_optimization)
 
 file(GLOB sources ${root}/examples/cluster_daemon/*.cc)
+list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
 add_executable(cluster_daemon EXCLUDE_FROM_ALL ${sources})
 target_link_libraries(cluster_daemon PRIVATE blixard::scheduler blixard::tcp blixard::allocation_hook)

@@ -1,0 +1,15 @@
+cmake_minimum_required(VERSION 3.25)
+project(scheduler_embed LANGUAGES CXX)
+
+set(BLIXARD_GIT_URL "" CACHE STRING "Blixard's repository; empty for the installed package")
+set(BLIXARD_GIT_TAG main CACHE STRING "Its branch, tag or commit")
+if(BLIXARD_GIT_URL)
+  include(FetchContent)
+  FetchContent_Declare(blixard GIT_REPOSITORY ${BLIXARD_GIT_URL} GIT_TAG ${BLIXARD_GIT_TAG})
+  FetchContent_MakeAvailable(blixard)
+else()
+  find_package(blixard REQUIRED)
+endif()
+
+add_executable(scheduler_embed scheduler_embed.cc)
+target_link_libraries(scheduler_embed PRIVATE blixard::scheduler)
