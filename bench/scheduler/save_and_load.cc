@@ -14,17 +14,17 @@
 namespace blixard::bench {
 namespace {
 
-// Has 20 VMs on each node. A node's VMs are not neighbours in memory, and every tenth has no ID.
-void Populate(scheduler::Scheduler& scheduler, uint32_t vms) {
-  const uint32_t nodes = vms / 20;
-  CHECK_GT(nodes, 0U);
+constexpr uint32_t kVmsPerNode = 20;
+
+// A node's VMs are not neighbours in memory, and every tenth has no ID.
+void Populate(scheduler::Scheduler& scheduler, uint32_t nodes) {
   for (uint32_t i = 0; i < nodes; ++i) {
     const scheduler::NodeSpec node = {.name = absl::StrCat("node-", i),
                                       .capacity = {256'000, 1 << 20},
                                       .labels = {{"rack", absl::StrCat(i / 40)}}};
     CHECK_EQ(scheduler.AddNode(node).status(), absl::OkStatus());
   }
-  for (uint32_t i = 0; i < vms; ++i) {
+  for (uint32_t i = 0; i / kVmsPerNode < nodes; ++i) {
     const scheduler::PlaceRequest request = {.vm = {.resources = {1000 * (1 + i % 7), 4096}},
                                              .tenant = absl::StrCat("tenant-", i % 101),
                                              .node = absl::StrCat("node-", i % nodes),
@@ -37,7 +37,7 @@ void Populate(scheduler::Scheduler& scheduler, uint32_t vms) {
 
 void Measure(uint32_t vms) {
   scheduler::Scheduler source;
-  Populate(source, vms);
+  Populate(source, vms / kVmsPerNode);
   const auto discard = [](absl::string_view /*bytes*/) { return absl::OkStatus(); };
   const double save_s = CpuSecondsOf([&] { CHECK_EQ(source.Save(discard), absl::OkStatus()); });
   std::string save;
