@@ -2,13 +2,14 @@
 
 load("//tools/cc:defs.bzl", "cc_binary", "cc_library", "cc_test")
 
-def fuzz_target(name, deps, size = "small"):
+def fuzz_target(name, deps, size = "small", tags = []):
     """NAME for libFuzzer and NAME_test for the tests, both of NAME_fuzzer.cc.
 
     Args:
       name: of the decoder; its corpus is corpus/NAME.
       deps: what NAME_fuzzer.cc needs.
       size: of NAME_test.
+      tags: of NAME_test.
     """
     cc_library(
         name = name + "_fuzzer",
@@ -36,6 +37,7 @@ def fuzz_target(name, deps, size = "small"):
         name = name + "_test",
         size = size,
         data = native.glob(["corpus/" + name + "/*"]),
+        tags = tags,
         deps = [
             ":" + name + "_fuzzer",
             ":replay",
