@@ -48,7 +48,7 @@ struct LogSpace {
 // to stop. Not final, with nothing taken and the log as it was: kInvalidArgument, and
 // kResourceExhausted when a full disk has no room for one more segment, or for what Sync writes;
 // the same call may be made again later. A final error has neither of these codes, also where a
-// disk was full in the middle of an Append.
+// disk was full in the middle of an Append. A shortage of file descriptors is not final (wal.h).
 class LogStorage {
  public:
   virtual ~LogStorage() = default;
