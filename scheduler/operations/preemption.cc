@@ -1,9 +1,11 @@
 #include "scheduler/operations/preemption.h"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <numeric>
 #include <tuple>
@@ -29,6 +31,37 @@ using Verdict = Decision::Verdict;
 constexpr size_t kTieBreakNodes = 64;
 constexpr uint64_t kImprovementWork = 20'000;
 constexpr size_t kMaxDomainsTried = 32;
+
+// Lets a preemptor leave the failover reserve as short as it finds it, e.g. during a drain, so that
+// it frees what it takes and no more. The reserve's filter counts displaced() against what is free,
+// so this stands in front of the claim's held capacity, and takes the shortfall off that amount.
+class ReserveShortfall final : public HeldCapacity {
+ public:
+  // Changes `claim`, which must not outlive this object.
+  ReserveShortfall(const Fleet& fleet, Claim& claim) : held_(claim.FindHeldCapacity()) {
+    if (!claim.must_spare_failover_reserve() || fleet.failover_reserve_percent() == 0) return;
+    if (held_ != nullptr) displaced_ = held_->held->displaced();
+    for (size_t i = 0; i < displaced_.size(); ++i) {
+      const Fleet::ReserveUse use = fleet.failover_reserve(i);
+      displaced_[i] = std::min(displaced_[i], use.free - use.reserved);
+    }
+    rule_ = {.rows = &no_rows_, .next = std::exchange(claim.exclusions, &rule_), .held = this};
+  }
+  ReserveShortfall(const ReserveShortfall&) = delete;
+  ReserveShortfall& operator=(const ReserveShortfall&) = delete;
+
+  bool IsNeeded(const Fleet& fleet, size_t row, const Demand& demand,
+                int64_t /*rank*/) const override {
+    return held_ != nullptr && held_->held->IsNeeded(fleet, row, demand, held_->rank);
+  }
+  std::array<int64_t, 2> displaced() const override { return displaced_; }
+
+ private:
+  const Exclusion* const held_;
+  const std::vector<uint64_t> no_rows_;
+  Exclusion rule_;
+  std::array<int64_t, 2> displaced_{};
+};
 
 // One attempt to place a gang, member by member.
 class Attempt {
@@ -220,7 +253,8 @@ class GangPreemption {
     std::ranges::stable_sort(order_, std::greater(), [&](size_t i) {
       return std::tuple(gang[i].node != kNoNode, SizeRank(AmountsOf(gang[i].claim.demand)));
     });
-    for (const Preemptor& vm : gang) {
+    for (Preemptor& vm : gang_) {
+      shortfalls_.emplace_back(engine.ledger.fleet(), vm.claim);
       for (const auto group : FindTyingGroups(engine.ledger.groups(), vm.claim)) {
         if (std::ranges::count(tying_, group) == 0) tying_.push_back(group);
       }
@@ -269,6 +303,7 @@ class GangPreemption {
   }
 
   Engine& engine_;
+  std::list<ReserveShortfall> shortfalls_;  // the claims of `gang_` point to these
   std::vector<Preemptor> gang_;
   std::vector<size_t> order_;
   std::vector<std::vector<uint64_t>> excluded_;

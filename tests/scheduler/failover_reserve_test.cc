@@ -67,6 +67,16 @@ TEST_F(FailoverReserveTest, PreemptionMakesRoomOutsideIt) {
   EXPECT_EQ(fleet_.failover_reserve(0).free, 8000);
 }
 
+TEST_F(FailoverReserveTest, PreemptionLeavesItAsShortAsItWas) {
+  for (const PlacedVm& vm : Fill())
+    ASSERT_TRUE(scheduler_.SetOptions(vm, {.is_preemptible = true}).ok());
+  ASSERT_TRUE(scheduler_.SetFailoverReserve(42).ok());
+  const auto preempted = scheduler_.Preempt({{.vm = {Size(2)}}}, 1);
+  ASSERT_EQ(preempted.status(), absl::OkStatus());
+  EXPECT_EQ(preempted->victims.size(), 1U);
+  EXPECT_EQ(fleet_.failover_reserve(0).free, 8000);
+}
+
 }  // namespace
 
 }  // namespace blixard::scheduler
