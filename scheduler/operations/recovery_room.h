@@ -17,10 +17,13 @@ struct MoveForRoom {
   uint64_t lost_vm = 0;  // for which it makes room
 };
 
-// The lost VMs are those of `vms` whose claim has the reason kRecovery. Each gets an ejection
-// chain, the most urgent first, unless affinity ties it to other VMs. The result has only the moves
-// of the other VMs, which follow the rules of a repair in PlanRebalance. Works on a copy of the
-// ledger, and returns no moves if it is cancelled or a plug-in fails.
+// The lost VMs are the movable ones of `vms` whose claim has the reason kRecovery. Each that is not
+// stopped gets an ejection chain, the most urgent first. A VM with required affinity gets room
+// beside the members that are not lost, which stay in place, or that got room before it.
+//
+// The result has only the moves of the other VMs, which follow the rules of a repair in
+// PlanRebalance. Works on a copy of the ledger, and returns no moves if it is cancelled or a
+// plug-in fails.
 std::vector<MoveForRoom> PlanRoomForRecovery(const Engine& engine, std::vector<ResidentVm> vms,
                                              size_t max_moves,
                                              absl::FunctionRef<bool()> is_cancelled);

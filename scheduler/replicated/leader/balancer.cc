@@ -170,10 +170,10 @@ class Balancer::Round {
     std::vector<ResidentVm> vms = sandbox_.ListResidents(Sandbox::Purpose::kFailover);
     for (size_t i = 0; i < vms.size(); ++i) {
       ResidentVm& vm = vms[i];
-      const bool needs_room = nodes.contains(vm.holding.node) && !vm.is_stopped &&
-                              !preempting.contains(vm.id) && !table.vm(vm.id).has_migration() &&
-                              lifecycle::FindStrayCopy(table, vm.id) == kNoNode;
-      if (!needs_room) vm = vms_[i];
+      const bool is_lost = nodes.contains(vm.holding.node) && !preempting.contains(vm.id) &&
+                           !table.vm(vm.id).has_migration() &&
+                           lifecycle::FindStrayCopy(table, vm.id) == kNoNode;
+      if (!is_lost) vm = vms_[i];
       // Only the rest after a plan's move or a failure counts, which is enough to prevent bouncing.
       vm.is_movable &=
           !vm.is_resting || (vm.previous_node == kNoNode && table.vm(vm.id).failed_target() == 0);

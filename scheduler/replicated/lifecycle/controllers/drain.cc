@@ -57,6 +57,11 @@ Obstacle Immovable(std::optional<Blocker> blocker) {
   return {.blocker = std::move(blocker), .is_immovable = lasts};
 }
 
+// A group that fits no node as a whole is reported as a violation of its rule.
+bool MayBeFragmentation(std::optional<Misfit> misfit) {
+  return misfit >= Misfit::kVcpu && misfit <= Misfit::kGroup;
+}
+
 // Another node than the held one might leave too little for the VMs that follow.
 MoveGroup PlanIntoHeldRoom(const Editor& editor, const MoveRules& rules,
                            const PlacedVmRecord& guest) {
@@ -101,6 +106,9 @@ Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest, cons
   if (move_group.blocker) {
     Obstacle obstacle = Immovable(move_group.blocker);
     obstacle.lacks_room = move_group.misfit.has_value();
+    if (obstacle.is_immovable && !has_fallback && MayBeFragmentation(move_group.misfit))
+      obstacle.blocker->reason +=
+          "; if free capacity is scattered, run rebalance --goal defragment --apply";
     return obstacle;
   }
   // No agent could start it there later, whereas staying costs a stopped VM nothing.

@@ -189,6 +189,14 @@ MoveGroup PlanWithStoppedVms(const Editor& editor, const PlacedVmRecord& guest) 
     MoveGroup held = PlanMoveGroup(editor, kRecoveryRules, std::move(members));
     if (!held.blocker) move_group = std::move(held);
   }
+  // The obstacle may be that of a tied VM, but the guest is the one that is down.
+  if (std::optional<Blocker>& why = move_group.blocker;
+      why && (why->vm != guest.record.name() || why->tenant != guest.record.tenant())) {
+    const bool is_blocked = why->is_blocked;
+    why = BlockedBy(guest.record, "no node fits its affinity to VM \"", why->vm,
+                    "\", which cannot move: ", why->reason);
+    why->is_blocked = is_blocked;
+  }
   for (const auto& [member, target] : move_group.members) {
     if (MayRestartElsewhere(editor, member) || IsDown(editor.table(), member.record)) continue;
     return {.blocker = BlockedBy(guest.record, "no node fits its affinity to VM \"",

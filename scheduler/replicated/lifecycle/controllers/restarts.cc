@@ -1,5 +1,6 @@
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -21,25 +22,39 @@ bool IsCutOffFromDisks(const Editor& editor, const PlacedVmRecord& guest) {
   return disks && !ExplainUnreachedDisks(editor.fleet(), guest.vm.node, *disks).empty();
 }
 
-// An owner may keep the VM's disks on its node, so only guests of agents move by themselves.
+// An owner may keep the VM's disks on its node, so only guests of agents move by themselves. The
+// planner also refuses a VM that is blocked or unconfirmed.
+bool MayMoveCold(const Editor& editor, const PlacedVmRecord& guest) {
+  return HasAgent(editor.table().node(guest.vm.node)) &&
+         IsConfirmedDown(editor.table(), guest.record) && !CheckOnlyCopy(editor, guest);
+}
+
 bool ShouldMove(const Editor& editor, const PlacedVmRecord& guest) {
   const bool cannot_start =
       IsCutOffFromDisks(editor, guest) ||
       !FindObstacle(editor.table(), guest.vm.node, NeedsOf(editor.table(), guest.ref())).empty();
   return (cannot_start || guest.record.failed_starts() >= kStartsPerNode) &&
-         HasAgent(editor.table().node(guest.vm.node)) &&
-         IsConfirmedDown(editor.table(), guest.record);
+         MayMoveCold(editor, guest);
 }
 
 void MoveAway(Editor& editor, PlacedVmRecord& guest) {
   UpdateHeldRoom(editor, Tier::kDrain);  // it runs after the recoveries, not among them
   PlacedVmRecord avoiding = guest;
   RememberFailure(guest.vm.node, *avoiding.record.mutable_failed_nodes());
-  const MoveGroup move_group = PlanAvoidingFailures(editor, {PlacementReason::kRecovery}, avoiding);
+  MoveGroup move_group = PlanAvoidingFailures(editor, {PlacementReason::kRecovery}, avoiding);
+  const auto may_move = [&](const Member& each) { return MayMoveCold(editor, each.guest); };
   // The VMs that affinity ties to it may be healthy, and without an agent nothing would retry.
-  if (move_group.members.size() != 1 || UsesLastResort(editor, move_group)) return;
-  Relocate(editor, guest, move_group.members[0].target, Copy::kDown);
-  *guest.record.mutable_failed_nodes() = avoiding.record.failed_nodes();
+  if (!std::ranges::all_of(move_group.members, may_move) || UsesLastResort(editor, move_group))
+    return;
+  for (auto& [planned, target] : move_group.members) {
+    PlacedVmRecord& member = planned.id() == guest.id() ? guest : planned;
+    Relocate(editor, member, target, Copy::kDown);
+    // Any member may be the next one to fail, and must not take the group back.
+    *member.record.mutable_failed_nodes() = avoiding.record.failed_nodes();
+    if (&member == &guest) continue;  // the caller gives its order
+    Reassign(PowerState::kDown, member.record);
+    editor.Put(member);
+  }
 }
 
 // Any node can claim any ID, so a report alone moves no VM.
