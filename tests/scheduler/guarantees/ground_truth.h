@@ -24,6 +24,8 @@ inline constexpr char kBudgetedGroup[] = "apart";
 
 // The prefix of anti-affine groups with two members and no budget.
 inline constexpr char kPairGroups[] = "pair";
+// A group with required affinity, and the prefix of further ones.
+inline constexpr char kTiedGroups[] = "together";
 // A node without an agent, and its rack. It is not among the hosts.
 inline constexpr char kImportedNode[] = "imported";
 

@@ -20,7 +20,12 @@ struct Occurrences {
 };
 
 // A search that no longer reaches these situations would pass without checking anything.
-void ExpectCoverage(std::map<std::string, uint64_t> coverage, uint64_t seeds) {
+void ExpectCoverage(Variant variant, std::map<std::string, uint64_t> coverage, uint64_t seeds) {
+  if (variant == Variant::kAffinityGroups) {
+    for (const char* name : {"VMs with affinity recovered", "plans of the balancer"})
+      EXPECT_GT(coverage[name], seeds / 2) << name;
+    return;
+  }
   for (const char* name : {"disks released", "fence commands", "guests stopped by automation",
                            "maintenance commands", "VMs recovered"})
     EXPECT_GT(coverage[name], seeds / 2) << name;
@@ -32,16 +37,17 @@ void ExpectCoverage(std::map<std::string, uint64_t> coverage, uint64_t seeds) {
   EXPECT_GT(2 * coverage["rollouts succeeded"], coverage["rollouts started"]);
 }
 
-TEST(GuaranteesTest, OnlyKnownViolationsOccur) {
+void ExpectOnlyKnownViolations(Variant variant) {
   const absl::StatusOr<std::set<std::string>> known = ParseKnownViolations(kKnownViolations);
   ASSERT_TRUE(known.ok()) << known.status();
   const SeedRange seeds = SeedRange::FromEnvironment();
   const bool keeps_going = std::getenv("BLIXARD_KEEP_GOING") != nullptr;
   std::map<std::string, Occurrences> found;
   std::map<std::string, uint64_t> coverage;
-  for (uint64_t seed = seeds.first; seed < seeds.end() && (keeps_going || !HasFailure()); ++seed) {
+  for (uint64_t seed = seeds.first;
+       seed < seeds.end() && (keeps_going || !testing::Test::HasFailure()); ++seed) {
     const SeedScope scope(seed);
-    const History history = RunSchedule(seed, /*prints_events=*/seeds.count == 1);
+    const History history = RunSchedule(seed, variant, /*prints_events=*/seeds.count == 1);
     for (const auto& [name, count] : history.coverage) coverage[name] += count;
     for (const Violation& violation : history.violations) {
       ++found.try_emplace(violation.Key(), Occurrences{.first_seed = seed}).first->second.seeds;
@@ -60,11 +66,17 @@ TEST(GuaranteesTest, OnlyKnownViolationsOccur) {
     std::cerr << (known->contains(key) ? "known" : "NEW") << " violation " << key << ": "
               << each.seeds << " seeds, first " << each.first_seed << "\n";
   }
-  if (seeds.count < SeedRange::kDefaultCount || HasFailure()) return;
+  if (seeds.count < SeedRange::kDefaultCount || testing::Test::HasFailure()) return;
   for (const std::string& key : *known) {
     if (!found.contains(key)) std::cerr << "known, but not found: " << key << "\n";
   }
-  ExpectCoverage(coverage, seeds.count);
+  ExpectCoverage(variant, coverage, seeds.count);
+}
+
+TEST(GuaranteesTest, OnlyKnownViolationsOccur) { ExpectOnlyKnownViolations(Variant::kAnyCluster); }
+
+TEST(GuaranteesTest, OnlyKnownViolationsOccurAmongAffinityGroups) {
+  ExpectOnlyKnownViolations(Variant::kAffinityGroups);
 }
 
 // In these schedules, a rollout blocks only if migrations and load summaries come in a certain
@@ -78,8 +90,10 @@ TEST(GuaranteesTest, DryRunVariesTheOrderOfMigrations) {
 }
 
 TEST(GuaranteesTest, SeedDeterminesTheHistory) {
-  for (uint64_t seed = 1; seed <= 5; ++seed)
-    EXPECT_EQ(RunSchedule(seed).timeline, RunSchedule(seed).timeline);
+  for (const Variant variant : {Variant::kAnyCluster, Variant::kAffinityGroups}) {
+    for (uint64_t seed = 1; seed <= 5; ++seed)
+      EXPECT_EQ(RunSchedule(seed, variant).timeline, RunSchedule(seed, variant).timeline);
+  }
 }
 
 TEST(GuaranteesTest, KnownViolationNamesOneCause) {

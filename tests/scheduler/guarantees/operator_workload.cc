@@ -33,19 +33,28 @@ std::set<std::string> ListStops(const Prediction& prediction) {
 
 }  // namespace
 
-void OperatorWorkload::Configure() {
-  TestCluster& cluster = site_.cluster();
+void OperatorWorkload::ConfigureAnyhow() {
   const int reserve = random_.OneIn(2) ? 100 / static_cast<int>(truth_.hosts.size()) : 0;
-  const bool balances = random_.OneIn(5);
-  site_.LogChange("cluster settings: failover reserve ", reserve, " %",
-                  balances ? ", balancer" : "");
+  Configure({.reserve_percent = reserve, .balances = random_.OneIn(5)});
+}
+
+void OperatorWorkload::ConfigureAsSetupDoes() {
+  const int hosts = static_cast<int>(truth_.hosts.size());
+  Configure({.reserve_percent = (100 + hosts - 1) / hosts, .balances = true});
+  SpreadNewVms();
+}
+
+void OperatorWorkload::Configure(const Automation& automation) {
+  TestCluster& cluster = site_.cluster();
+  site_.LogChange("cluster settings: failover reserve ", automation.reserve_percent, " %",
+                  automation.balances ? ", balancer" : "");
   cluster.Do(calls::Configure([&](stored::Settings& settings) {
     settings.set_lease_seconds(kLeaseSeconds);
     settings.set_recovery_hold_seconds(kRecoveryHoldSeconds);
     settings.set_migration_timeout_seconds(60);
     settings.set_restart_backoff_seconds(1);
-    settings.set_failover_reserve_percent(reserve);
-    if (!balances) return;
+    settings.set_failover_reserve_percent(automation.reserve_percent);
+    if (!automation.balances) return;
     settings.set_balancer_mode(stored::Settings::APPLY);
     settings.set_load_interval_seconds(10);
     settings.set_load_threshold_percent(50);
@@ -56,18 +65,20 @@ void OperatorWorkload::Configure() {
                                .selector = {{"storage", LabelOperator::kIn, {host.storage}}},
                                .is_default_storage = true}));
   }
-  cluster.Do(calls::AddGroup("together", {.kind = GroupRuleKind::kTogether}));
+  cluster.Do(calls::AddGroup(kTiedGroups, {.kind = GroupRuleKind::kTogether}));
   cluster.Do(calls::AddGroup(kBudgetedGroup, {.kind = GroupRuleKind::kApart}));
   cluster.Do(calls::SetBudget(kBudgetedGroup, 1));
 }
 
+void OperatorWorkload::SpreadNewVms() {
+  site_.LogChange("cluster settings: default policy most_available");
+  site_.cluster().Do(calls::Configure([](stored::Settings& settings) {
+    settings.set_default_policy(stored::Settings::MOST_AVAILABLE);
+  }));
+}
+
 void OperatorWorkload::ConfigureSmallCluster() {
-  if (random_.OneIn(2)) {
-    site_.LogChange("cluster settings: default policy most_available");
-    site_.cluster().Do(calls::Configure([](stored::Settings& settings) {
-      settings.set_default_policy(stored::Settings::MOST_AVAILABLE);
-    }));
-  }
+  if (random_.OneIn(2)) SpreadNewVms();
   if (random_.OneIn(2)) return;
   site_.LogChange("node import ", kImportedNode);
   site_.cluster().Do(calls::AddNode({.name = kImportedNode,

@@ -17,7 +17,9 @@ class OperatorWorkload {
   // Both must outlive the workload.
   OperatorWorkload(Site& site, Random& random) : site_(site), random_(random) {}
 
-  void Configure();
+  // Call one of these first.
+  void ConfigureAnyhow();
+  void ConfigureAsSetupDoes();  // most_available, the balancer, and a failover reserve of one host
   // May choose another default policy, and add the node without an agent.
   void ConfigureSmallCluster();
   // Attends to earlier work. Call it once per second.
@@ -36,6 +38,13 @@ class OperatorWorkload {
     Intent intent{};
   };
 
+  struct Automation {
+    int reserve_percent = 0;
+    bool balances = false;
+  };
+
+  void Configure(const Automation& automation);
+  void SpreadNewVms();
   stored::Eviction AnyFallback();
   void BackUp();
   void Uncordon(const std::string& host);

@@ -68,8 +68,11 @@ class RecoveryCheck final : public Check {
 
   void OnArrival(const GuestOnHost& guest, bool succeeds) override {
     const GuestTruth& before = truth_.guests.at(guest.vm);
-    if (succeeds && before.state == GuestTruth::State::kLostWithHost && before.host != guest.host)
-      ++history_.coverage["VMs recovered"];
+    if (!succeeds || before.state != GuestTruth::State::kLostWithHost || before.host == guest.host)
+      return;
+    ++history_.coverage["VMs recovered"];
+    if (truth_.specs.at(guest.vm).group.starts_with(kTiedGroups))
+      ++history_.coverage["VMs with affinity recovered"];
   }
 
   void OnMaintenanceCommand(const std::string& host) override {

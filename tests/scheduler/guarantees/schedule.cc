@@ -75,12 +75,15 @@ int AnyPause(Random& random) {
 
 }  // namespace
 
-History RunSchedule(uint64_t seed, bool prints_events) {
+History RunSchedule(uint64_t seed, Variant variant, bool prints_events) {
   History history = {.prints_events = prints_events};
-  Random random(seed);
-  const bool is_small = seed % 4 == 3;
-  Site site(AnyHosts(is_small ? random.Between(2, 5) : random.Between(4, 7), random), random,
-            history);
+  const bool has_ties = variant == Variant::kAffinityGroups;
+  Random random(has_ties ? ~seed : seed);
+  const bool is_small = !has_ties && seed % 4 == 3;
+  const int host_count = has_ties   ? random.Between(3, 5)
+                         : is_small ? random.Between(2, 5)
+                                    : random.Between(4, 7);
+  Site site(AnyHosts(host_count, random), random, history);
   site.hosts().SetTransferSeconds(random.Between(0, 2));
   VmWorkload vms(site, random);
   OperatorWorkload admin(site, random);
@@ -92,13 +95,14 @@ History RunSchedule(uint64_t seed, bool prints_events) {
     }
   };
 
-  admin.Configure();
+  has_ties ? admin.ConfigureAsSetupDoes() : admin.ConfigureAnyhow();
   wait(kReactionSeconds);
+  if (has_ties) vms.AddAffinityGroups();
   if (is_small) {
     admin.ConfigureSmallCluster();
     vms.AddPairsAndStoppedVms();
   }
-  vms.Fill(random.Between(is_small ? 60 : 35, 85));
+  vms.Fill(random.Between(is_small || has_ties ? 60 : 35, 85));
   if (random.OneIn(2)) vms.FillQueue();
   wait(2 * kReactionSeconds);
   const std::vector<RandomAction> actions = ChooseActions(site, vms, admin, random);

@@ -9,9 +9,17 @@
 
 namespace blixard::scheduler::lifecycle::guarantees {
 
-// The seed determines the whole history. A broken invariant, or a VM that runs twice, is a failed
-// CHECK instead of a violation.
-History RunSchedule(uint64_t seed, bool prints_events = false);
+enum class Variant : uint8_t {
+  kAnyCluster,
+  // Three to five hosts with the settings that blixard-setup writes, and many VMs with required
+  // affinity.
+  kAffinityGroups,
+};
+
+// The seed and the variant determine the whole history. A broken invariant, or a VM that runs
+// twice, is a failed CHECK instead of a violation.
+History RunSchedule(uint64_t seed, Variant variant = Variant::kAnyCluster,
+                    bool prints_events = false);
 
 }  // namespace blixard::scheduler::lifecycle::guarantees
 

@@ -89,8 +89,10 @@ void Site::Tick() {
         is_heard || IsRefused(name) ? 0 : host.silent_seconds + (truth_.deaf_at != truth_.now);
   }
   const uint64_t balancing = view_.FindBalancerOperation();
-  if (std::exchange(balancing_, balancing) != balancing && balancing != 0)
+  if (std::exchange(balancing_, balancing) != balancing && balancing != 0) {
     LogChange("the balancer starts moving VMs");
+    ++history_.coverage["plans of the balancer"];
+  }
   DeleteAbandonedVms();
   RunFenceCommand();
   view_.TimeSteps();

@@ -79,7 +79,8 @@ class StopCheck final : public Check {
   // by its own eviction strategy.
   bool MayFollowItsGroup(const std::string& vm) const {
     const Wish& spec = truth_.specs.at(vm);
-    if (spec.eviction != stored::EVICTION_RESTART || spec.group != "together") return false;
+    if (spec.eviction != stored::EVICTION_RESTART || !spec.group.starts_with(kTiedGroups))
+      return false;
     return std::ranges::any_of(truth_.intent.should_run, [&](const auto& other) {
       return truth_.specs.at(other.first).group == spec.group &&
              truth_.IsUnderMaintenance(view_.NodeOf(other.first));

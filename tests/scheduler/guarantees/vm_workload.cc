@@ -34,7 +34,7 @@ Wish VmWorkload::AnySpec() {
   spec.is_protected = truth_.specs.size() % 3 == 0;
   spec.wait |= spec.preempt;  // or the request could still fail after its acknowledgement
   spec.disk_gib = spec.local_disks || (omits_disk_sizes_ && random_.OneIn(3)) ? 0 : 1;
-  if (has_groups_ && random_.OneIn(2)) spec.group = random_.OneIn(4) ? "together" : kBudgetedGroup;
+  if (has_groups_ && random_.OneIn(2)) spec.group = random_.OneIn(4) ? kTiedGroups : kBudgetedGroup;
   if (has_eviction_strategies_ && random_.OneIn(3))
     spec.eviction = random_.OneIn(2) ? stored::EVICTION_RESTART : stored::EVICTION_STOP;
   return spec;
@@ -78,6 +78,22 @@ void VmWorkload::AddPairsAndStoppedVms() {
     site_.LogChange("vm stop ", vm);
     if (truth_.ShouldRun(vm) && site_.Request(calls::Stop(vm)))
       truth_.intent.should_run[vm] = false;
+  }
+}
+
+void VmWorkload::AddAffinityGroups() {
+  for (size_t i = 1; i < truth_.hosts.size(); ++i) {
+    const std::string group = absl::StrCat(kTiedGroups, i);
+    const GroupRule rule = {.kind = GroupRuleKind::kTogether,
+                            .key = random_.OneIn(4) ? "rack" : ""};
+    site_.LogChange("group add ", group, " --together ", rule.key.empty() ? "node" : rule.key);
+    site_.cluster().Do(calls::AddGroup(group, rule));
+    for (int left = random_.OneIn(4) ? 3 : 2; left > 0; --left) {
+      Wish member = AnySpec();
+      member.vcpus = random_.Between(1, 3);
+      member.group = group;
+      Submit(member);
+    }
   }
 }
 

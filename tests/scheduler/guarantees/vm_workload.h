@@ -16,6 +16,8 @@ class VmWorkload {
   // Creates VMs until they ask for this share of the cluster's vCPUs.
   void Fill(int percent);
   void AddPairsAndStoppedVms();
+  // About one per host, with two or three members that must share a node or a rack.
+  void AddAffinityGroups();
   // Submits equal VMs of the lowest priority until one has to wait.
   void FillQueue();
 
