@@ -37,7 +37,8 @@ void ExpectCoverage(Variant variant, std::map<std::string, uint64_t> coverage, u
   EXPECT_GT(2 * coverage["rollouts succeeded"], coverage["rollouts started"]);
 }
 
-void ExpectOnlyKnownViolations(Variant variant) {
+// Runs the schedules 1, 2, ... of the variant for the seeds `stride`, 2 * `stride`, ...
+void ExpectOnlyKnownViolations(Variant variant, uint64_t stride) {
   const absl::StatusOr<std::set<std::string>> known = ParseKnownViolations(kKnownViolations);
   ASSERT_TRUE(known.ok()) << known.status();
   const SeedRange seeds = SeedRange::FromEnvironment();
@@ -46,8 +47,9 @@ void ExpectOnlyKnownViolations(Variant variant) {
   std::map<std::string, uint64_t> coverage;
   for (uint64_t seed = seeds.first;
        seed < seeds.end() && (keeps_going || !testing::Test::HasFailure()); ++seed) {
+    if (seed % stride != 0) continue;
     const SeedScope scope(seed);
-    const History history = RunSchedule(seed, variant, /*prints_events=*/seeds.count == 1);
+    const History history = RunSchedule(seed / stride, variant, /*prints_events=*/seeds.count == 1);
     for (const auto& [name, count] : history.coverage) coverage[name] += count;
     for (const Violation& violation : history.violations) {
       ++found.try_emplace(violation.Key(), Occurrences{.first_seed = seed}).first->second.seeds;
@@ -70,13 +72,16 @@ void ExpectOnlyKnownViolations(Variant variant) {
   for (const std::string& key : *known) {
     if (!found.contains(key)) std::cerr << "known, but not found: " << key << "\n";
   }
-  ExpectCoverage(variant, coverage, seeds.count);
+  ExpectCoverage(variant, coverage, seeds.count / stride);
 }
 
-TEST(GuaranteesTest, OnlyKnownViolationsOccur) { ExpectOnlyKnownViolations(Variant::kAnyCluster); }
+TEST(GuaranteesTest, OnlyKnownViolationsOccur) {
+  ExpectOnlyKnownViolations(Variant::kAnyCluster, /*stride=*/1);
+}
 
+// With the balancer, a schedule takes about twice as long.
 TEST(GuaranteesTest, OnlyKnownViolationsOccurAmongAffinityGroups) {
-  ExpectOnlyKnownViolations(Variant::kAffinityGroups);
+  ExpectOnlyKnownViolations(Variant::kAffinityGroups, /*stride=*/4);
 }
 
 // In these schedules, a rollout blocks only if migrations and load summaries come in a certain
