@@ -39,7 +39,7 @@ struct Preemption {
 // Each preemptor, largest first, gets the node that needs the fewest victims, and lower priorities
 // break ties. The search for a better node is bounded, but no victim is ever unnecessary. Victims
 // come only from the preemptor's node, and never from its own affinity groups. Evictions do not
-// make room in a quota.
+// make room in a quota. They keep the failover reserve free, but do not refill one that was short.
 Preemption PlanPreemption(Engine& engine, Transaction& transaction, PreemptibleIndex& index,
                           absl::Span<const Preemptor> gang, DisruptionAllowance allowance);
 
