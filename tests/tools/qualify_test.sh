@@ -13,6 +13,7 @@ for check in tools/{bench,build,chaos,demo,lint,simulate,simulate_operations,tes
 #!/usr/bin/env bash
 echo "${0##*/} $*" >>"$RAN"
 [[ "${0##*/} $*" != ${INTERRUPT:-} ]] || kill -TERM "$(cat "$RAN.pid")"
+[[ "${0##*/} $*" != ${CTRL_C:-} ]] || kill -INT "$PPID" "$(cat "$RAN.pid")"
 [[ "${0##*/} $*" != ${EDIT:-} ]] || touch edited
 [[ "${0##*/} $*" != ${FAIL:-} ]]
 SCRIPT
@@ -33,7 +34,7 @@ fail() {
 qualify() {
   local status=0
   : >"$RAN"
-  output=$(bash -c 'echo $$ >"$RAN.pid"; exec tools/qualify "$@"' - "${@:2}" 2>&1) || status=$?
+  output=$(env --default-signal=INT bash -c 'echo $$ >"$RAN.pid"; exec tools/qualify "$@"' - "${@:2}" 2>&1) || status=$?
   ran=$(paste -sd, "$RAN")
   [ "$status" -eq "$1" ] || fail "want exit code $1, got $status"
 }
@@ -52,6 +53,10 @@ for wrong in "mutants bogus" --bogus "--list --restart" @; do
   qualify 2 $wrong
   expect "$ran" ''
 done
+
+# Ctrl-C ends the step, even if its command handles the signal, as Bazel does.
+CTRL_C='test --gcc' qualify 130 gcc
+expect "$ran" 'test --gcc'
 
 # An interrupted run continues, and a failure stops neither its step nor the others.
 INTERRUPT='test --guards=mutants' qualify 130
