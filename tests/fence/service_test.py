@@ -5,14 +5,14 @@ from blixard import v1
 from cluster import ClusterTest, eventually
 from rack import FENCE, HANG, RackTest
 
-LEASE_S = 3
+LEASE_S = 1  # no node here sends heartbeats, so a stall cannot silence a healthy one
 
 
 class ServiceTest(RackTest, ClusterTest):
-    def start_fencing(self, replicas, *flags):
+    def start_fencing(self, replicas, *flags, lease_s=LEASE_S):
         self.start(replicas, f"--fence-command={FENCE}", *flags)
         eventually(lambda: self.client.get_feature_level() >= 6)
-        self.ctl(f"cluster settings --lease-seconds {LEASE_S}")
+        self.ctl(f"cluster settings --lease-seconds {lease_s}")
         self.ctl("node register a --vcpu 8 --memory-gib 8")
 
     def join(self):
@@ -23,7 +23,7 @@ class ServiceTest(RackTest, ClusterTest):
 
     def test_host_that_answers_is_a_problem_whose_remedy_works(self):
         self.configure([self.device("bmc")], probe=[self.host("answering", ["bmc"])], power_on=False)
-        self.start_fencing(1)
+        self.start_fencing(1, lease_s=3)  # the leader retries once per lease, which races with the remedy
         self.join()
         eventually(lambda: v1.Problem.FAILED_FENCE in [each.kind for each in self.client.list_problems().problems])
         self.ctl("cluster problems",
@@ -34,11 +34,11 @@ class ServiceTest(RackTest, ClusterTest):
         self.assertTrue(self.is_fenced())
 
     def test_slowly_booting_host_is_cut_once_even_if_on_hangs(self):
-        self.configure([self.device("bmc", after_on=HANG)], probe=[self.host("refusing")], timeout_s=20)
+        self.configure([self.device("bmc", after_on=HANG)], probe=[self.host("refusing")], timeout_s=15)
         self.start_fencing(1, "--fence-timeout-s=30")
         self.join()
         eventually(self.is_fenced)
-        time.sleep(2 * LEASE_S)  # a retry would come after one
+        time.sleep(LEASE_S + 3)  # a retry would come after a lease, and needs time to start
         self.assertEqual(self.log(), ["off bmc", "status bmc", "on bmc"])
         self.assertEqual(self.states("bmc"), ["on"])
 

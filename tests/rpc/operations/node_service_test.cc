@@ -251,11 +251,12 @@ TEST_F(NodeServiceTest, VmsRestartOnlyAfterTheFenceCommandSucceeds) {
   std::filesystem::permissions(program, std::filesystem::perms::owner_all);
   options_.fence_command = program;
   StartEmpty();
+  // An agent that had joined before would keep half of the default lease.
+  operator_->Do<v1::UpdateSettingsRequest>(
+      "settings { lease_seconds: 3 mass_failure_percent: 100 }");
   StartAgent("a");
   StartAgent("b");
   RunVm("v", "a");
-  operator_->Do<v1::UpdateSettingsRequest>(
-      "settings { lease_seconds: 3 mass_failure_percent: 100 }");
   const std::string arguments = absl::StrCat("a ", agents_.at("a").incarnation());
   agents_.erase("a");
   ASSERT_TRUE(Eventually([&] {
@@ -279,6 +280,7 @@ TEST_F(NodeServiceTest, VmsRestartOnlyAfterTheFenceCommandSucceeds) {
 
 TEST_F(NodeServiceTest, NoVmStartsAfterARestoreUntilEveryAgentHasReported) {
   StartEmpty();
+  operator_->Do<v1::UpdateSettingsRequest>("settings { restart_backoff_seconds: 1 }");
   StartAgent("a");
   StartAgent("b");
   RunVm("v", "a");
