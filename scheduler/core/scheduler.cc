@@ -199,7 +199,18 @@ absl::Status Scheduler::Change(PlacedVm& vm, const VmSpec& to) {
   if (absl::Status found = fleet().CheckPoolsExist(to); !found.ok()) return found;
   const absl::StatusOr<ShapeId> shape = parts_->specs.Acquire(parts_->KeepingPool(vm, to));
   if (!shape.ok()) return shape.status();
-  return parts_->Change(vm, *shape, parts_->ClaimOf(vm, *shape), NewConstraints::kIgnore);
+  Claim after = parts_->ClaimOf(vm, *shape);
+  Transaction transaction(parts_->engine.journal);
+  if (after.vm->policy != spec(vm).policy) {
+    // The implicit group, which is the last, follows the policy. The names are known to be valid.
+    const Claim implied =
+        transaction.Resolve({.vm = *after.vm, .tenant = tenants().at(vm.tenant).name}).value();
+    if (FindPolicy(spec(vm).policy)->tenant != Policy::Tenant::kIgnored) --after.group_count;
+    if (implied.group_count > 0) after.groups[after.group_count++] = implied.groups[0];
+  }
+  absl::Status status = parts_->Change(vm, *shape, after, NewConstraints::kIgnore);
+  transaction.Commit();
+  return status;
 }
 
 absl::Status Scheduler::Update(PlacedVm& vm, const VmSpec& to,

@@ -164,6 +164,34 @@ TEST(RoundTripTest, ARequestCannotJoinTheImplicitGroupOfAPolicy) {
   EXPECT_TRUE(scheduler.ListGroups().empty());
 }
 
+// A record names only the policy, so the VM must be in the implicit group of its current one.
+TEST(RoundTripTest, AVmThatChangesItsPolicyChangesItsImplicitGroup) {
+  const auto list_groups = [](const Scheduler& scheduler) {
+    const PlacedVm vm = scheduler.FindById(1).value();
+    std::vector<std::string> names;
+    names.reserve(vm.group_count);
+    for (size_t i = 0; i < vm.group_count; ++i)
+      names.emplace_back(scheduler.ledger().groups().name(vm.groups[i]));
+    return names;
+  };
+  Scheduler scheduler;
+  ASSERT_TRUE(scheduler.AddNode({.name = "a", .capacity = {64'000, 65'536}}).ok());
+  ASSERT_EQ(scheduler.DefineGroup("db", {{}}), absl::OkStatus());
+  VmSpec spec = {.resources = {1000, 1024}};
+  PlacedVm vm = scheduler.Place({.vm = spec, .tenant = "acme", .groups = {"db"}, .id = 1}).value();
+  for (const char* policy :
+       {"locality_aware", "locality_aware", "spread_across_failure_domains", ""}) {
+    SCOPED_TRACE(policy);
+    spec.policy = policy;
+    ASSERT_FALSE(scheduler.Change(vm, {.resources = {99'000, 1024}, .policy = policy}).ok());
+    ASSERT_EQ(scheduler.Change(vm, spec), absl::OkStatus());
+    Scheduler target;
+    ExpectRoundTrip(scheduler, target);
+    EXPECT_EQ(list_groups(scheduler), list_groups(target));
+  }
+  EXPECT_FALSE(scheduler.ledger().groups().Find("acme/locality_aware").ok());
+}
+
 // The changes that RandomCluster does not make. Many of them are refused.
 class RandomOperator {
  public:
