@@ -83,6 +83,7 @@ class Checker {
 
   absl::Status Run() {
     Start(reference_);
+    Start(restorer_);
     for (Member& member : members_) Start(member);
     if (ok()) Elect();
     for (size_t step = 0; step < options_.steps && ok(); ++step) {
@@ -272,6 +273,9 @@ class Checker {
       entry.history_size = history_.size();
       entry.saved = Write(reference_, committed_, *reference_.parts.state_machine->Freeze());
       CheckInvariant(reference_);
+      // The members restore too few snapshots to notice a field that matters at few entries.
+      restorer_.events.resize(1);
+      if (ok()) RestoreOverState(restorer_, committed_);
     }
   }
 
@@ -394,6 +398,10 @@ class Checker {
     if (&member == &leader() || member.applied == committed_) return;
     const size_t index = Between(member.applied + 1, committed_);
     if (member.applied > 0 && OneIn(8)) return InstallDamagedSnapshot(member, index);
+    RestoreOverState(member, index);
+  }
+
+  void RestoreOverState(Member& member, size_t index) {
     member.events.push_back(absl::StrCat("restored the snapshot of entry ", index,
                                          " over its state of entry ", member.applied));
     Restore(member, index);
@@ -469,6 +477,7 @@ class Checker {
   std::string lent_payload_;
 
   Member reference_ = {.name = "the reference replica"};
+  Member restorer_ = {.name = "the replica that restores every snapshot"};
   std::array<Member, kMembers> members_ = {
       {{.name = "replica 1"}, {.name = "replica 2"}, {.name = "replica 3"}}};
   size_t leader_ = 0;

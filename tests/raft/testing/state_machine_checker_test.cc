@@ -206,6 +206,29 @@ TEST(StateMachineCheckerTest, PayloadIsValidOnlyDuringApply) {
   ExpectFinds(options, "the invariant fails: no verb");
 }
 
+// Counts its entries. Of all its snapshots, it restores only one wrongly.
+class RarelyLosesAField final : public StateMachine {
+ public:
+  void Apply(EntryId, absl::string_view, OutcomeSink&) override { ++entries_; }
+  std::unique_ptr<StateView> Freeze() override {
+    return std::make_unique<EncodedView>(absl::StrCat(entries_));
+  }
+  absl::Status Restore(SnapshotSource& source) override {
+    const absl::StatusOr<std::string> bytes = ReadAll(source);
+    if (bytes.ok()) entries_ = *bytes == "50" ? 0 : std::stoull(*bytes);
+    return bytes.status();
+  }
+
+ private:
+  uint64_t entries_ = 0;
+};
+
+TEST(StateMachineCheckerTest, FindsAFieldThatOnlyOneSnapshotLoses) {
+  CheckerOptions options = MapOptions(MapBug::kNone);
+  options.create = [] { return CheckedReplica{std::make_shared<RarelyLosesAField>()}; };
+  ExpectFinds(options, "the restored state differs.*snapshot of entry");
+}
+
 // Every copy but the first, which is the reference, answers wrongly from one entry on.
 class LateDivergence final : public StateMachine {
  public:
