@@ -226,11 +226,6 @@ class Checker {
                   absl::StrCat("Plan took ", taken, " of ", backlog_.size(), " requests and wrote ",
                                payload_.size(), " bytes"));
     }
-    if (payload_.size() > options_.config.max_batch_bytes) {
-      return Fail(leader(), last() + 1,
-                  absl::StrCat("Plan wrote ", payload_.size(), " bytes, but max_batch_bytes is ",
-                               options_.config.max_batch_bytes, "; make that a power of two"));
-    }
     AppendEmptyEntry();
     log_.back().planned_by = DescribeEvents(leader());
     log_.back().payload = std::string(payload_.view());

@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <random>
 #include <utility>
@@ -66,18 +67,29 @@ size_t LogBufferBytes(const ReplicaConfig& config) {
               std::min(config.max_retained_bytes, kMaxBytes));
 }
 
+// A planner may fill its whole buffer, whose capacity is a size class of the pool. So that capacity
+// must be the limit of an entry.
+ReplicaConfig FitBatchToBuffer(ReplicaConfig config, const LogStorage& storage) {
+  size_t& bytes = config.max_batch_bytes;
+  bytes = std::bit_ceil(std::max(bytes, memory::BufferPool::kMinBlockBytes));
+  if (bytes > storage.max_payload_bytes()) bytes /= 2;
+  config.max_uncommitted_bytes = std::max(config.max_uncommitted_bytes, bytes);
+  return config;
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Replica>> RunningReplica::Make(
-    const ReplicaConfig& config, const ReplicaParts& parts, RecoveredLog recovered,
+    const ReplicaConfig& given, const ReplicaParts& parts, RecoveredLog recovered,
     std::function<void(const absl::Status&)> on_failure, SharedRuntime* shared,
     const std::vector<ReplicaId>* initial_voters) {
-  if (absl::Status valid = config.Validate(); !valid.ok()) return valid;
-  if (config.max_batch_bytes > parts.storage.max_payload_bytes()) {
+  if (absl::Status valid = given.Validate(); !valid.ok()) return valid;
+  if (given.max_batch_bytes > parts.storage.max_payload_bytes()) {
     return absl::InvalidArgumentError(absl::StrCat(
         "max_batch_bytes: want at most ", parts.storage.max_payload_bytes(),
-        " (the largest entry that a segment of the log holds), got ", config.max_batch_bytes));
+        " (the largest entry that a segment of the log holds), got ", given.max_batch_bytes));
   }
+  const ReplicaConfig config = FitBatchToBuffer(given, parts.storage);
   DiskState disk{
       .storage = parts.storage,
       .log = std::move(recovered),

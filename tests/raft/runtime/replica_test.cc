@@ -106,6 +106,27 @@ TEST(ReplicaTest, LargestBatchesAreProposed) {
   group.AwaitApplied(8);
 }
 
+TEST(ReplicaTest, FullBatchesCommitWhenTheLimitIsNotAPowerOfTwo) {
+  // The first is below the pool's smallest block, and a segment cannot hold twice the last.
+  for (const size_t limit : {32, 2050, 40'000}) {
+    SCOPED_TRACE(limit);
+    const auto configure = [limit](ReplicaConfig& config) {
+      KeepLeader(config);
+      config.max_batch_bytes = config.max_uncommitted_bytes = limit;
+      config.max_request_bytes = limit / 2;
+    };
+    ReplicaGroup group({.size = 3, .segment_bytes = 64 << 10, .configure = configure});
+    for (uint64_t id : {1, 2, 3}) group.Start(id);
+    const uint64_t leader = group.Elect();
+    AnswerBox box;
+    const std::string request(limit / 2, 'x');
+    for (int i = 0; i < 40; ++i) ASSERT_TRUE(group.Propose(leader, request, box).ok());
+    for (const AnswerBox::Answer& answer : box.Await(40)) {
+      EXPECT_EQ(answer.end, ProposalEnd::kCommitted);
+    }
+  }
+}
+
 TEST(ReplicaTest, LogMustHoldTheLargestBatch) {
   MemoryFileSystem files;
   const auto opened = Wal::Open(files, memory::BufferPool::Default(),

@@ -504,12 +504,6 @@ TEST_F(PlannerCheckerTest, FindsAPlanThatAReplicaCouldNotAppend) {
   ExpectFinds(Options(TicketBug::kWritesNothing), "wrote 0 bytes");
 }
 
-// The payload's capacity is a power of two, but a Replica aborts beyond max_batch_bytes.
-TEST_F(PlannerCheckerTest, FindsAPlanThatExceedsMaxBatchBytes) {
-  ExpectFinds(Options(TicketBug::kNone, {.max_request_bytes = 512, .max_batch_bytes = 1500}),
-              "Plan wrote [0-9]+ bytes, but max_batch_bytes is 1500");
-}
-
 TEST_F(PlannerCheckerTest, PlannerThatWritesMoreThanFitsCrashesAfterTheSeedWasPrinted) {
   CheckerOptions options = Options(TicketBug::kWritesMoreThanFits, ReplicaConfig());
   for (options.seed = TestSeed(); options.seed < TestSeed() + uint64_t{5}; ++options.seed) {
