@@ -34,7 +34,7 @@ constexpr size_t kMaxDomainsTried = 32;
 
 // Lets a preemptor leave the failover reserve as short as it finds it, e.g. during a drain, so that
 // it frees what it takes and no more. The reserve's filter counts displaced() against what is free,
-// so this stands in front of the claim's held capacity, and takes the shortfall off that amount.
+// so this wraps the claim's held capacity, and subtracts the shortfall from that amount.
 class ReserveShortfall final : public HeldCapacity {
  public:
   // Changes `claim`, which must not outlive this object.
