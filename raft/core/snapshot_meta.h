@@ -13,6 +13,8 @@ namespace blixard::raft {
 struct SnapshotMeta {
   EntryId last;
   Configuration configuration;
+  // The state is in the state machine's own database, so this snapshot is useless to a peer.
+  bool is_checkpoint = false;
 
   bool operator==(const SnapshotMeta&) const = default;
 };

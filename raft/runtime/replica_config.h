@@ -84,6 +84,9 @@ struct ReplicaConfig {
   // Only for a state machine that is always quick: heartbeats wait for up to max_unapplied_bytes of
   // entries. async_tasks overrides it.
   bool inline_applies = false;
+  // For a DurableStateMachine: a snapshot only syncs its database, unless a peer needs the state.
+  // Once it has been set, the replica's directory needs this option, and release 0.6.0 or later.
+  bool checkpoints = false;
 
   // InvalidArgument naming the field, what is wanted and what was given.
   absl::Status Validate() const;

@@ -52,6 +52,7 @@ class SessionStateMachine : public StateMachine {
   // From raft's level 1 on clients may give terms, and a number that comes with another request is
   // refused: what it stands for is known by a checksum.
   void SetLevel(const FeatureLevel& level) override;
+  DurableStateMachine* AsDurable() override { return inner_.AsDurable(); }
 
   const SessionTable& sessions() const { return sessions_; }
 

@@ -14,6 +14,8 @@
 
 namespace blixard::raft {
 
+class DurableStateMachine;
+
 // Takes what applying an entry gave. On the replica that proposed the entry each outcome answers
 // the proposal at that position of the batch; everywhere else it is dropped.
 class OutcomeSink {
@@ -21,6 +23,10 @@ class OutcomeSink {
   virtual ~OutcomeSink() = default;
   // `position` counts the requests of the batch from 0; each is set at most once. Copies `outcome`.
   virtual void Set(size_t position, absl::string_view outcome) = 0;
+  // Stops the replica when Apply returns, e.g. after a disk error. `error` is not OK, and reaches
+  // `on_failure`. The entry's proposals end as unknown, and no later entry is applied. A sink that
+  // wraps another one must forward this; the default ends the process.
+  virtual void StopReplica(const absl::Status& error);
 };
 
 // A picture of the whole state as of one entry. Immutable: what is applied later does not show in
@@ -63,6 +69,9 @@ class StateMachine {
   // Called between two calls of Apply, and behind Restore. Its `state_machine` never falls, nor
   // passes newest_level(); its `raft` is for state machines of this library.
   virtual void SetLevel(const FeatureLevel& /*level*/) {}
+
+  // The machine that keeps the state in its own database, if any. A wrapper must forward this.
+  virtual DurableStateMachine* AsDurable() { return nullptr; }
 };
 
 }  // namespace blixard::raft

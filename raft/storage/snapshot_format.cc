@@ -19,7 +19,8 @@ using memory::LoadLittleEndian;
 using memory::StoreLittleEndian;
 
 constexpr absl::string_view kMagic("BLXSNAP\0", 8);
-constexpr uint32_t kFormatVersion = 1;
+constexpr uint32_t kFullVersion = 1;
+constexpr uint32_t kCheckpointVersion = 2;
 constexpr uint32_t kFooterMarker = 0xffffffff;
 constexpr absl::string_view kNameSuffix = ".snapshot";
 
@@ -62,7 +63,8 @@ EncodedSnapshotHeader EncodeSnapshotHeader(const SnapshotHeader& header) {
   std::string bytes(kSnapshotPrefixBytes, '\0');
   StoreLittleEndian(static_cast<uint32_t>(bytes.size() + configuration.size()), bytes.data() + 4);
   bytes.replace(8, kMagic.size(), kMagic.data(), kMagic.size());
-  StoreLittleEndian(kFormatVersion, bytes.data() + 16);
+  StoreLittleEndian(header.meta.is_checkpoint ? kCheckpointVersion : kFullVersion,
+                    bytes.data() + 16);
   StoreLittleEndian(header.chunk_bytes, bytes.data() + 20);
   StoreLittleEndian(static_cast<uint64_t>(header.cluster), bytes.data() + 24);
   StoreLittleEndian(header.meta.last.term.value, bytes.data() + 32);
@@ -79,11 +81,12 @@ absl::StatusOr<DecodedSnapshotHeader> DecodeSnapshotHeader(absl::string_view fro
   if (!length.ok()) return length.status();
   const char* from = front.data();
   const uint32_t version = LoadLittleEndian<uint32_t>(from + 16);
-  if (version != kFormatVersion) {
+  if (version != kFullVersion && version != kCheckpointVersion) {
     return absl::UnimplementedError(
-        absl::StrCat("snapshot format version: want ", kFormatVersion, ", got ", version));
+        absl::StrCat("snapshot format version: want 1 or 2, got ", version));
   }
   DecodedSnapshotHeader decoded;
+  decoded.header.meta.is_checkpoint = version == kCheckpointVersion;
   decoded.bytes = *length;
   decoded.seed = LoadLittleEndian<uint32_t>(from);
   decoded.header.chunk_bytes = LoadLittleEndian<uint32_t>(from + 20);

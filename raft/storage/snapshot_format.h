@@ -3,7 +3,7 @@
 //   header    0  u32 checksum of the rest of the header (CRC32C)
 //             4  u32 length of the header
 //             8  "BLXSNAP\0"
-//            16  u32 format version, 1
+//            16  u32 format version: 1, or 2 for a checkpoint, whose stream is not the state
 //            20  u32 chunk size
 //            24  u64 cluster
 //            32  u64 term of the last entry

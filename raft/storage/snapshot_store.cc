@@ -156,6 +156,12 @@ std::optional<SnapshotMeta> SnapshotStore::newest() const {
   return kept_.front();
 }
 
+std::optional<EntryId> SnapshotStore::newest_full() const {
+  const std::lock_guard lock(mutex_);
+  const auto full = std::ranges::find(kept_, false, &SnapshotMeta::is_checkpoint);
+  return full == kept_.end() ? std::nullopt : std::optional(full->last);
+}
+
 bool SnapshotStore::HasThrough(LogIndex index) const {
   const std::lock_guard lock(mutex_);
   return index <= (kept_.empty() ? LogIndex{0} : kept_.front().last.index);

@@ -56,6 +56,8 @@ class SnapshotStore {
   std::vector<std::string> damage() const;
 
   std::optional<SnapshotMeta> newest() const;
+  // The last entry of the newest snapshot that is not a checkpoint.
+  std::optional<EntryId> newest_full() const;
 
   // Whether a snapshot covers the log through `index`; always true for 0. Does not allocate.
   bool HasThrough(LogIndex index) const;

@@ -342,7 +342,7 @@ void VirtualReplica::TakeWork() {
   }
   const bool was_idle = snapshot_tasks_.empty();
   for (SnapshotTask& task : loop_->snapshot_tasks()) {
-    const bool sends = task.kind == SnapshotTask::Kind::kSend;
+    const bool sends = task.is_for_exchange();
     (sends ? to_send_ : snapshot_tasks_).push_back(std::move(task));
   }
   loop_->snapshot_tasks().clear();

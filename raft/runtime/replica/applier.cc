@@ -6,28 +6,31 @@
 #include "raft/core/configuration_change.h"
 #include "raft/core/configuration_codec.h"
 #include "raft/core/feature_level.h"
+#include "raft/runtime/snapshots/snapshot_access.h"
 
 namespace blixard::raft {
 namespace {
 
-// Writes outcomes into the proposals of a batch.
+// Writes outcomes into the proposals of a batch, or drops them if `batch` is null.
 class BatchOutcomes : public OutcomeSink {
  public:
-  explicit BatchOutcomes(ProposalBatch& batch) : batch_(batch) {}
+  BatchOutcomes(ProposalBatch* batch, absl::Status& failure) : batch_(batch), failure_(failure) {}
 
   void Set(size_t position, absl::string_view outcome) override {
-    CHECK_LT(position, batch_.proposals.size())
-        << "no such proposal in entry " << batch_.entry.index;
-    batch_.proposals[position]->outcome.assign(outcome.data(), outcome.size());
+    if (batch_ == nullptr) return;
+    CHECK_LT(position, batch_->proposals.size())
+        << "no such proposal in entry " << batch_->entry.index;
+    batch_->proposals[position]->outcome.assign(outcome.data(), outcome.size());
+  }
+
+  void StopReplica(const absl::Status& error) override {
+    CHECK(!error.ok()) << "StopReplica needs an error";
+    failure_.Update(error);
   }
 
  private:
-  ProposalBatch& batch_;
-};
-
-class DroppedOutcomes : public OutcomeSink {
- public:
-  void Set(size_t, absl::string_view) override {}
+  ProposalBatch* const batch_;
+  absl::Status& failure_;
 };
 
 }  // namespace
@@ -47,7 +50,9 @@ void Applier::Run(ApplyTask& task) {
   latencies_.Record(Stage::kApply,
                     {.begin_ns = task.submitted_ns, .end_ns = latencies_.NowNanoseconds()});
   task.applied = last_;
-  if (task.freeze) task.view = state_machine_.Freeze();
+  if (!task.freeze) return;
+  task.view = SnapshotAccess::Freeze(
+      state_machine_, {.last = last_, .configuration = {}, .is_checkpoint = task.is_checkpoint});
 }
 
 // The beginning of a group has no data: an empty state machine is that state already.
@@ -55,7 +60,8 @@ absl::Status Applier::Restore(const OpenedSnapshot& snapshot) {
   CHECK_GE(snapshot.last.index, last_.index) << "a snapshot takes back what was applied";
   if (!snapshot.data.ok()) return snapshot.data.status();
   if (*snapshot.data != nullptr) {
-    absl::Status restored = state_machine_.Restore(**snapshot.data);
+    absl::Status restored = SnapshotAccess::Restore(
+        state_machine_, {.last = snapshot.last, .configuration = {}}, **snapshot.data);
     if (!restored.ok()) return restored;
     if (snapshot.level.raft > 0) state_machine_.SetLevel(snapshot.level);
   }
@@ -79,13 +85,9 @@ void Applier::ApplyOne(ApplyItem& item) {
   const Entry& entry = item.entry;
   CHECK_EQ(entry.index, last_.index + 1) << "entries are applied in order, once";
   if (entry.type == EntryType::kCommand) {
-    if (item.batch) {
-      BatchOutcomes outcomes(*item.batch);
-      state_machine_.Apply(entry.id(), entry.payload.view(), outcomes);
-    } else {
-      DroppedOutcomes outcomes;
-      state_machine_.Apply(entry.id(), entry.payload.view(), outcomes);
-    }
+    BatchOutcomes outcomes(item.batch.get(), failure_);
+    state_machine_.Apply(entry.id(), entry.payload.view(), outcomes);
+    if (!failure_.ok()) return;
   }
   SetApplied(entry.id());
   entries_applied_.store(entries_applied() + 1, std::memory_order_relaxed);

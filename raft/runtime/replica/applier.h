@@ -28,7 +28,7 @@ class Applier {
 
   // Restores, applies the items in index order and answers their proposals, freezes: as the task
   // says. Once one has failed (a snapshot that cannot be restored, a level that this program does
-  // not know) every later one fails.
+  // not know, OutcomeSink::StopReplica) every later one fails.
   void Run(ApplyTask& task);
 
   // Makes Run abandon its task after the current entry or restore, and all later tasks. Any thread.

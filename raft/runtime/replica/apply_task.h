@@ -32,6 +32,7 @@ struct ApplyTask {
   std::vector<ApplyItem> items;           // in index order
   size_t payload_bytes = 0;               // of the items
   bool freeze = false;                    // a picture of the state behind the last item is wanted
+  bool is_checkpoint = false;             // that view is for a checkpoint
   ApplyDone done;
 
   uint64_t submitted_ns = 0;  // when the loop submitted it
@@ -55,6 +56,7 @@ struct ApplyTask {
     items.clear();
     payload_bytes = 0;
     freeze = false;
+    is_checkpoint = false;
     done = {};
     applied = {};
     view.reset();

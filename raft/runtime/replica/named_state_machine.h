@@ -27,6 +27,7 @@ class NamedStateMachine final : public StateMachine {
   absl::Status Restore(SnapshotSource& source) override;
   uint32_t newest_level() const override { return machine_.newest_level(); }
   void SetLevel(const FeatureLevel& level) override { machine_.SetLevel(level); }
+  DurableStateMachine* AsDurable() override { return machine_.AsDurable(); }
 
  private:
   StateMachine& machine_;

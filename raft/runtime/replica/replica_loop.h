@@ -153,6 +153,7 @@ class ReplicaLoop {
 
   // replica_loop_snapshots.cc
   bool SnapshotIsDue() const;
+  bool FullSnapshotIsDue() const;
   bool SnapshotIsLost() const;
   void StepSnapshot(Message& message);
   void StepOpenedSnapshot(Message& message, OpenedSnapshot opened);
@@ -161,6 +162,8 @@ class ReplicaLoop {
   absl::Status CheckSnapshots(const SnapshotEvents& events) const;
   void SubmitSnapshot(ApplyTask& task);
   void Handle(SnapshotEvent& event);
+  void OnFullWanted(Term term);
+  void ResumeTransfers(const absl::Status& written);
   void OnWritten(const SnapshotEvent& event);
   void OnNotWritten(const SnapshotEvent& event);
   void RetrySnapshots();
@@ -200,8 +203,10 @@ class ReplicaLoop {
   LogIndex snapshot_asked_at_;  // and with it
   uint64_t snapshot_asked_bytes_ = 0;
   bool snapshot_under_way_ = false;
-  bool retries_snapshot_ = false;  // the last one found no free descriptor
-  bool opening_snapshot_ = false;  // a SnapshotTask::Kind::kOpen is in flight
+  bool retries_snapshot_ = false;     // the last one found no free descriptor
+  bool wants_full_snapshot_ = false;  // transfers wait, because they have found a checkpoint
+  const LogIndex replay_end_ = node_->commit_index();  // no earlier than the database's last entry
+  bool opening_snapshot_ = false;                      // a SnapshotTask::Kind::kOpen is in flight
   uint32_t ticks_since_compaction_ = 0;
   EntryId compacted_;         // up to here the log on disk was given up
   OpenedSnapshot opened_;     // for the install that the node wants next

@@ -15,9 +15,14 @@ namespace blixard::raft {
 
 bool ReplicaLoop::SnapshotIsDue() const {
   if (snapshots_ == nullptr || snapshot_under_way_) return false;
-  return submitted_.index - snapshot_asked_at_ >= config_.snapshot_entries ||
+  return FullSnapshotIsDue() || submitted_.index - snapshot_asked_at_ >= config_.snapshot_entries ||
          log_bytes_.total() - snapshot_asked_bytes_ >=
              std::min(config_.snapshot_bytes, log_limit_ / 2);
+}
+
+// During the replay, the database is ahead of the sessions and of the snapshot's index.
+bool ReplicaLoop::FullSnapshotIsDue() const {
+  return wants_full_snapshot_ && submitted_.index >= replay_end_;
 }
 
 // The store has marked the node's snapshot unreadable, and has none that could replace it.
@@ -75,6 +80,7 @@ OpenedSnapshot ReplicaLoop::TakeOpened(const EntryId& last) {
 
 void ReplicaLoop::SubmitSnapshot(ApplyTask& task) {
   task.freeze = true;
+  task.is_checkpoint = config_.checkpoints && !FullSnapshotIsDue();
   snapshot_under_way_ = true;
   retries_snapshot_ = false;
   snapshot_asked_at_ = submitted_.index;
@@ -86,6 +92,7 @@ void ReplicaLoop::SubmitSnapshot(ApplyTask& task) {
 // written or received again.
 absl::Status ReplicaLoop::CheckSnapshots(const SnapshotEvents& events) const {
   for (const SnapshotEvent& event : events) {
+    if (event.kind == SnapshotEvent::Kind::kNotSynced) return event.status;
     if (event.kind != SnapshotEvent::Kind::kNotWritten) continue;
     const absl::Status store = snapshots_->status();
     if (!store.ok()) {
@@ -100,11 +107,16 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
     case SnapshotEvent::Kind::kWritten:
       snapshot_under_way_ = false;
       OnWritten(event);
+      if (wants_full_snapshot_ && !event.meta.is_checkpoint) ResumeTransfers(absl::OkStatus());
       if (SnapshotIsDue())
         SubmitSnapshot(NewApply());  // by now perhaps nothing is applied any more
       return;
     case SnapshotEvent::Kind::kNotWritten:
       return OnNotWritten(event);
+    case SnapshotEvent::Kind::kFullWanted:
+      return OnFullWanted(event.term);
+    case SnapshotEvent::Kind::kNotSynced:
+      return;  // CheckSnapshots has ended the round
     case SnapshotEvent::Kind::kDelivered:
       LOG_IF(WARNING, !event.status.ok())
           << "snapshot for replica " << event.peer << ": " << event.status;
@@ -125,6 +137,24 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
   }
 }
 
+// One full snapshot serves all waiting transfers, also if it was written while they reported.
+void ReplicaLoop::OnFullWanted(Term term) {
+  wants_full_snapshot_ = true;
+  const std::optional<SnapshotMeta> newest = snapshots_->newest();
+  if (term != node_->term()) {
+    ResumeTransfers(absl::AbortedError("the leader's term is over"));
+  } else if (newest.has_value() && !newest->is_checkpoint) {
+    ResumeTransfers(absl::OkStatus());
+  } else if (SnapshotIsDue()) {
+    SubmitSnapshot(NewApply());
+  }
+}
+
+void ReplicaLoop::ResumeTransfers(const absl::Status& written) {
+  wants_full_snapshot_ = false;
+  snapshot_tasks_.push_back({.kind = SnapshotTask::Kind::kResume, .status = written});
+}
+
 // It may be gone from the store again, or was never written, because of later ones that a leader
 // brought.
 void ReplicaLoop::OnWritten(const SnapshotEvent& event) {
@@ -139,6 +169,11 @@ void ReplicaLoop::OnNotWritten(const SnapshotEvent& event) {
   retries_snapshot_ = IsDescriptorShortage(event.status) && event.meta.last.index > LogIndex{0};
   LOG(WARNING) << "cannot take a snapshot at index " << event.meta.last.index << ": "
                << event.status;
+  if (wants_full_snapshot_) {
+    ResumeTransfers(event.status);
+    // The disk may never have room for a copy. Those attempts must not displace the checkpoints.
+    if (!event.meta.is_checkpoint) SubmitSnapshot(NewApply());
+  }
   // A peer is waiting for a snapshot, and only another leader has one.
   if (!SnapshotIsLost() || !snapshot_retries_.has_failures()) return;
   succession_.Transfer(

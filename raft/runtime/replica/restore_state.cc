@@ -5,10 +5,36 @@
 
 #include "absl/strings/str_cat.h"
 #include "raft/core/feature_level.h"
+#include "raft/runtime/snapshots/snapshot_access.h"
 #include "raft/storage/log_continuation.h"
 
 namespace blixard::raft {
 namespace {
+
+// The core hands out an entry only once it is durable in the local log (RaftLog::Applicable). So no
+// crash leaves the database with an entry that the log lacks, unless a snapshot covers it.
+bool AccountsFor(const DiskState& disk, EntryId database) {
+  const EntryId snapshot = disk.snapshot->last;
+  if (database == snapshot) return true;
+  if (database.index < disk.log.base.index) return database.term <= disk.log.base.term;
+  return Continues(disk.log, database) &&
+         (database.index < snapshot.index || Continues(disk.log, snapshot));
+}
+
+// Returns the last entry of the state machine's database, or {}.
+absl::StatusOr<EntryId> OpenDatabase(const DiskState& disk, StateMachine& state_machine) {
+  if (disk.snapshot->is_checkpoint && !disk.checkpoints) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the snapshot at index ", disk.snapshot->last.index.value,
+        " is a checkpoint, whose state is in a database; set ReplicaConfig::checkpoints"));
+  }
+  absl::StatusOr<EntryId> last = SnapshotAccess::Open(state_machine, disk.checkpoints);
+  if (!last.ok() || AccountsFor(disk, *last)) return last;
+  return absl::DataLossError(absl::StrCat(
+      "the database's last entry, index ", last->index.value, " of term ", last->term.value,
+      ", is not in the log, which ends at index ", LastOf(disk.log).index.value,
+      "; restore the directory that belongs to it, or replace the replica with an empty database"));
+}
 
 absl::Status RestoreMachine(const DiskState& disk, StateMachine& state_machine) {
   if (disk.snapshot->last.index == LogIndex{0}) return absl::OkStatus();  // the beginning: no data
@@ -18,7 +44,7 @@ absl::Status RestoreMachine(const DiskState& disk, StateMachine& state_machine) 
   if (!understood.ok()) return understood;
   absl::StatusOr<std::unique_ptr<SnapshotSource>> source = disk.open_snapshot(disk.snapshot->last);
   if (!source.ok()) return source.status();
-  absl::Status restored = state_machine.Restore(**source);
+  absl::Status restored = SnapshotAccess::Restore(state_machine, *disk.snapshot, **source);
   if (restored.ok() && level.raft > 0) state_machine.SetLevel(level);
   return restored;
 }
@@ -42,6 +68,8 @@ absl::StatusOr<RestoredLog> RestoreState(DiskState disk, StateMachine& state_mac
                      ", so entries are missing; restore the snapshot or replace the replica, "
                      "starting from an empty directory"));
   }
+  const absl::StatusOr<EntryId> database = OpenDatabase(disk, state_machine);
+  if (!database.ok()) return database.status();
   if (absl::Status restored = RestoreMachine(disk, state_machine); !restored.ok()) return restored;
   if (!Continues(log, last)) {
     if (absl::Status replaced = ReplaceLog(last, disk.storage, log); !replaced.ok()) {
@@ -49,7 +77,7 @@ absl::StatusOr<RestoredLog> RestoreState(DiskState disk, StateMachine& state_mac
     }
   }
   log.entries.erase(log.entries.begin(), log.entries.begin() + (last.index - log.base.index));
-  log.hard_state.commit = std::max(log.hard_state.commit, last.index);
+  log.hard_state.commit = std::max({log.hard_state.commit, last.index, database->index});
   return RestoredLog{.hard_state = log.hard_state,
                      .snapshot = *std::move(disk.snapshot),
                      .entries = std::move(log.entries),

@@ -26,15 +26,20 @@ struct DiskState {
   RecoveredLog log;
   std::optional<SnapshotMeta> snapshot;  // the newest, durable
   SnapshotOpener open_snapshot;          // may be empty without a snapshot
-  Configuration bootstrap;  // how the group began, if this replica was there; else empty
+  Configuration bootstrap;   // how the group began, if this replica was there; else empty
+  bool checkpoints = false;  // as in ReplicaConfig
 };
 
-// `state_machine` is empty. A snapshot that the log does not reach or contradicts replaces the log,
+// `state_machine` is empty, apart from its database with `checkpoints`: that must be of this log,
+// and the commit index reaches its last entry, so that the replay needs no quorum.
+//
+// A snapshot that the log does not reach or contradicts replaces the log,
 // in `storage` too (a crash came between the two; a snapshot holds nothing that is not committed,
 // so it wins: openraft ac3e5a8, hashicorp/raft #697). kDataLoss when entries between the snapshot
 // and the log are missing: the state machine would silently stay behind (dragonboat #45); or when
 // nothing tells whose entries these are; kFailedPrecondition for a state of a level that
-// `state_machine` does not know; and what Restore and the storage say.
+// `state_machine` does not know, or a checkpoint without the option; and what SnapshotAccess and
+// the storage say.
 absl::StatusOr<RestoredLog> RestoreState(DiskState disk, StateMachine& state_machine);
 
 }  // namespace blixard::raft

@@ -95,7 +95,8 @@ absl::StatusOr<std::unique_ptr<Replica>> RunningReplica::Make(
       .log = std::move(recovered),
       .snapshot = std::nullopt,
       .open_snapshot = [&parts](EntryId last) { return OpenData(*parts.snapshots, last); },
-      .bootstrap = Bootstrap(initial_voters != nullptr ? *initial_voters : config.voters)};
+      .bootstrap = Bootstrap(initial_voters != nullptr ? *initial_voters : config.voters),
+      .checkpoints = config.checkpoints};
   if (parts.snapshots != nullptr) disk.snapshot = parts.snapshots->newest();
   NamedStateMachine state_machine(parts.state_machine, config.cluster, config.id);
   absl::StatusOr<RestoredLog> restored = RestoreState(std::move(disk), state_machine);
@@ -135,7 +136,8 @@ RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& 
       pace_(config.snapshot_bytes_per_tick,
             shared != nullptr ? TickedWritePace::Mode::kBorrow : TickedWritePace::Mode::kWait),
       saver_(parts.snapshots == nullptr ? nullptr
-                                        : std::make_unique<SnapshotSaver>(*parts.snapshots, pace_)),
+                                        : std::make_unique<SnapshotSaver>(
+                                              *parts.snapshots, pace_, state_machine_.AsDurable())),
       loop_(config, std::move(node), MakeLoopParts(parts)),
       ticks_(config.id, absl::ToChronoNanoseconds(config.tick), Clock::now()),
       origin_(static_cast<uint64_t>(loop_.node().origin())),

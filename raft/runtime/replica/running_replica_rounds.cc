@@ -148,7 +148,7 @@ void RunningReplica::DispatchSnapshots() {
   if (tasks.empty()) return;
   SnapshotTasks to_save;
   for (SnapshotTask& task : tasks) {
-    if (task.kind == SnapshotTask::Kind::kSend) {
+    if (task.is_for_exchange()) {
       courier_->Send(std::move(task));
     } else {
       to_save.push_back(std::move(task));

@@ -153,6 +153,8 @@ class SessionStateMachine::NewOutcomes : public OutcomeSink {
     machine_.AnswerNew(machine_.new_[position], outcome, outcomes_);
   }
 
+  void StopReplica(const absl::Status& error) override { outcomes_.StopReplica(error); }
+
  private:
   SessionStateMachine& machine_;
   OutcomeSink& outcomes_;

@@ -41,6 +41,7 @@ SnapshotExchange::SnapshotExchange(const Options& options, SnapshotStore& store,
       receiver_(options.transfer, {.cluster = options.cluster, .id = options.self}, store) {}
 
 void SnapshotExchange::Send(SnapshotTask& task, SnapshotEvents& events) {
+  if (task.kind == SnapshotTask::Kind::kResume) return Resume(task.status, events);
   const ReplicaId peer = task.message.to;
   Sending& sending = sendings_[peer];
   sending.message = std::move(task.message);
@@ -60,6 +61,12 @@ bool SnapshotExchange::Start(Sending& sending, const EntryId& last, SnapshotEven
         {.kind = SnapshotEvent::Kind::kDelivered, .peer = peer, .status = reader.status()});
     return false;
   }
+  sending.waits_for_full = (*reader)->meta().is_checkpoint;
+  if (sending.waits_for_full) {
+    sending.sender = nullptr;
+    events.push_back({.kind = SnapshotEvent::Kind::kFullWanted, .term = sending.message.term});
+    return true;
+  }
   SnapshotTransferOptions transfer = options_.transfer;
   // A leader often asks again while the peer is still opening the snapshot. On a shared link, that
   // window would be taken from other groups.
@@ -74,9 +81,26 @@ bool SnapshotExchange::Start(Sending& sending, const EntryId& last, SnapshotEven
   return true;
 }
 
+void SnapshotExchange::Resume(const absl::Status& written, SnapshotEvents& events) {
+  for (auto next = sendings_.begin(); next != sendings_.end();) {
+    const auto current = next++;
+    if (!std::exchange(current->second.waits_for_full, false) || written.ok()) continue;
+    events.push_back(
+        {.kind = SnapshotEvent::Kind::kDelivered, .peer = current->first, .status = written});
+    sendings_.erase(current);
+  }
+}
+
 // A busy group may have replaced its snapshot during the wait, and would never catch up if it had
 // to queue again each time. The peer accepts the message for a later snapshot too, unless that is
 // of a later term (ReplicaLoop::StandsForDurable).
+EntryId SnapshotExchange::ChooseSnapshot(const Message& message) const {
+  EntryId newest = store_.newest_full().value_or(EntryId{});
+  if (newest.index < message.log.index) newest = store_.newest().value_or(SnapshotMeta{}).last;
+  const bool is_replaced = newest.index > message.log.index && newest.term <= message.term;
+  return is_replaced ? newest : message.log;
+}
+
 void SnapshotExchange::StartGranted(SnapshotEvents& events) {
   for (auto next = sendings_.begin(); next != sendings_.end();) {
     const auto current = next++;
@@ -89,14 +113,12 @@ void SnapshotExchange::StartGranted(SnapshotEvents& events) {
       sendings_.erase(current);
       continue;
     }
-    if (sending.sender != nullptr || !sending.ticket->is_granted()) continue;
-    const Message& message = sending.message;
-    const EntryId newest = store_.newest().value_or(SnapshotMeta{}).last;
-    const bool is_replaced = newest.index > message.log.index && newest.term <= message.term;
-    if (Start(sending, is_replaced ? newest : message.log, events)) {
-      sending.sender->Tick();  // grants its first bytes, or the slot would idle until the next tick
-    } else {
+    if (sending.sender != nullptr || sending.waits_for_full) continue;
+    if (sending.ticket && !sending.ticket->is_granted()) continue;
+    if (!Start(sending, ChooseSnapshot(sending.message), events)) {
       sendings_.erase(current);
+    } else if (sending.sender != nullptr) {
+      sending.sender->Tick();  // grants its first bytes, or the slot would idle until the next tick
     }
   }
 }

@@ -43,6 +43,9 @@ class SnapshotExchange {
   // cannot be read, now or during the transfer, is marked unreadable in the store. While it waits
   // for one of the transport's slots, a transfer holds no file and has no timeout of its own. It
   // fails when another transfer to that peer goes unanswered.
+  //
+  // A checkpoint is never sent. The transfer reports kFullWanted instead, and keeps its slot until
+  // a kResume task, which this call takes too.
   void Send(SnapshotTask& task, SnapshotEvents& events);
 
   // What a peer's exchange gave its transport. Damaged frames and those for others are dropped.
@@ -67,9 +70,12 @@ class SnapshotExchange {
     std::unique_ptr<SnapshotSender> sender;       // null while it waits for a slot
     uint64_t queued_through = 0;  // SnapshotBacklog::enqueued_bytes after its latest chunk
     Message message;              // for the peer's core, once the data are there
+    bool waits_for_full = false;
   };
 
   bool Start(Sending& sending, const EntryId& last, SnapshotEvents& events);
+  void Resume(const absl::Status& written, SnapshotEvents& events);
+  EntryId ChooseSnapshot(const Message& message) const;
   void StartGranted(SnapshotEvents& events);
   SnapshotBacklog BacklogOf(ReplicaId peer) const;
   void OnReadError(const EntryId& last, const absl::Status& error);

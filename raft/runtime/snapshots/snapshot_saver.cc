@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "raft/core/configuration_codec.h"
+#include "raft/runtime/durable_state_machine.h"
 #include "raft/runtime/snapshots/opened_snapshot.h"
 
 namespace blixard::raft {
@@ -54,14 +55,27 @@ SnapshotEvent SnapshotSaver::Execute(SnapshotTask& task) {
     event.status = first.status();
     event.message = std::move(task.message);
   }
+  if (event.status.ok() && IsStored(event.meta)) return event;
+  if (database_ != nullptr && task.view != nullptr) {
+    // A restart replays from the older snapshot if the newer one is damaged.
+    event.status = database_->Sync(store_.fallback().value_or(EntryId{}).index);
+    if (!event.status.ok())
+      return {.kind = SnapshotEvent::Kind::kNotSynced, .status = event.status};
+  }
   if (event.status.ok()) event.status = Save(event.meta, task.view.get());
   if (!event.status.ok()) event.kind = SnapshotEvent::Kind::kNotWritten;
   return event;
 }
 
-absl::Status SnapshotSaver::Save(const SnapshotMeta& meta, StateView* view) {
+// In an idle group, a full snapshot replaces the checkpoint of the same entry. A new entry is no
+// alternative, since its commit may need the peer that waits for the snapshot.
+bool SnapshotSaver::IsStored(const SnapshotMeta& meta) const {
   const std::optional<SnapshotMeta> newest = store_.newest();
-  if (newest.has_value() && newest->last.index >= meta.last.index) return absl::OkStatus();
+  if (!newest.has_value() || newest->last.index < meta.last.index) return false;
+  return newest->last.index > meta.last.index || meta.is_checkpoint || !newest->is_checkpoint;
+}
+
+absl::Status SnapshotSaver::Save(const SnapshotMeta& meta, StateView* view) {
   absl::StatusOr<std::unique_ptr<SnapshotWriter>> writer = store_.Create(meta);
   if (!writer.ok()) return writer.status();
   Sink sink(*this, **writer);

@@ -14,13 +14,16 @@ namespace blixard::raft {
 // it.
 class SnapshotSaver {
  public:
-  SnapshotSaver(SnapshotStore& store, WritePace& pace) : store_(store), pace_(pace) {}
+  // `database` is StateMachine::AsDurable.
+  SnapshotSaver(SnapshotStore& store, WritePace& pace, DurableStateMachine* database = nullptr)
+      : store_(store), pace_(pace), database_(database) {}
 
   // Executes a kWrite or kBegin task, as fast as its pace allows. A snapshot that cannot be
   // written leaves the ones before it, and no trace.
   SnapshotEvent Execute(SnapshotTask& task);
 
  private:
+  bool IsStored(const SnapshotMeta& meta) const;
   absl::Status Save(const SnapshotMeta& meta, StateView* view);
   absl::Status WriteOut(SnapshotWriter& writer, size_t keep_bytes);
 
@@ -28,6 +31,7 @@ class SnapshotSaver {
 
   SnapshotStore& store_;
   WritePace& pace_;
+  DurableStateMachine* const database_;
 };
 
 }  // namespace blixard::raft

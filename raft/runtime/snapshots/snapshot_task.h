@@ -18,15 +18,20 @@ namespace blixard::raft {
 // From the ReplicaLoop. Rare; may allocate.
 struct SnapshotTask {
   enum class Kind : uint8_t {
-    kWrite,  // make `view` a durable snapshot under `meta`
-    kSend,   // bring the newest snapshot to message.to, for which the leader sends `message`
-    kBegin,  // a leader's `message` tells how the group began: a snapshot without data
-    kOpen,   // open the stored snapshot that a leader's `message` announces
+    kWrite,   // make `view` a durable snapshot under `meta`
+    kSend,    // bring the newest snapshot to message.to, for which the leader sends `message`
+    kBegin,   // a leader's `message` tells how the group began: a snapshot without data
+    kOpen,    // open the stored snapshot that a leader's `message` announces
+    kResume,  // the full snapshot that transfers wait for is durable, or failed with `status`
   };
   Kind kind = Kind::kWrite;
   SnapshotMeta meta = {};
   std::unique_ptr<StateView> view = {};
   Message message = {};
+  absl::Status status = absl::OkStatus();
+
+  // Otherwise it is for the SnapshotSaver.
+  bool is_for_exchange() const { return kind == Kind::kSend || kind == Kind::kResume; }
 };
 
 // Back to it.
@@ -37,6 +42,8 @@ struct SnapshotEvent {
     kDelivered,   // to `peer`, or not: `status`
     kReceived,    // what `message` stands for is durable here: step it
     kOpened,      // `opened` is the snapshot that `message` announces
+    kFullWanted,  // a transfer of `term` has found a checkpoint, and waits for a kResume task
+    kNotSynced,   // the state machine's database failed with `status`, which is final
   };
   Kind kind = Kind::kWritten;
   SnapshotMeta meta = {};
@@ -44,6 +51,7 @@ struct SnapshotEvent {
   Message message = {};
   absl::Status status = absl::OkStatus();
   OpenedSnapshot opened = {};
+  Term term = {};
 };
 
 using SnapshotTasks = std::vector<SnapshotTask>;

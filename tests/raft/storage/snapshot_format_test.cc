@@ -106,11 +106,20 @@ std::string WithField(std::string header, size_t at, uint32_t value) {
   return header;
 }
 
+// Releases up to 0.5.0 refuse every version but 1.
+TEST(SnapshotFormatTest, CheckpointDiffersOnlyInItsVersion) {
+  SnapshotHeader checkpoint = kHeader;
+  checkpoint.meta.is_checkpoint = true;
+  const std::string bytes = EncodeSnapshotHeader(checkpoint).bytes;
+  EXPECT_EQ(bytes, WithField(EncodeSnapshotHeader(kHeader).bytes, 16, 2));
+  EXPECT_EQ(DecodeSnapshotHeader(bytes).value().header, checkpoint);
+}
+
 TEST(SnapshotFormatTest, AnIntactHeaderThatSaysNonsenseIsRefused) {
   const std::string good = EncodeSnapshotHeader(kHeader).bytes;
   EXPECT_THAT(DecodeSnapshotHeader(WithField(good, 16, 1)), IsOk());
-  EXPECT_THAT(DecodeSnapshotHeader(WithField(good, 16, 2)),
-              StatusIs(absl::StatusCode::kUnimplemented, HasSubstr("version: want 1, got 2")));
+  EXPECT_THAT(DecodeSnapshotHeader(WithField(good, 16, 3)),
+              StatusIs(absl::StatusCode::kUnimplemented, HasSubstr("want 1 or 2, got 3")));
   EXPECT_THAT(DecodeSnapshotHeader(WithField(good, 20, 63)),
               StatusIs(absl::StatusCode::kDataLoss, HasSubstr("chunk size")));
   EXPECT_THAT(DecodeSnapshotHeader(WithField(good, 48, 39)),

@@ -1,0 +1,38 @@
+#include "raft/runtime/snapshots/snapshot_access.h"
+
+#include "absl/strings/str_cat.h"
+#include "raft/runtime/durable_state_machine.h"
+
+namespace blixard::raft {
+
+absl::StatusOr<EntryId> SnapshotAccess::Open(StateMachine& machine, bool checkpoints) {
+  DurableStateMachine* const database = machine.AsDurable();
+  if (database == nullptr) {
+    if (!checkpoints) return EntryId{};
+    return absl::InvalidArgumentError(
+        "checkpoints need a DurableStateMachine, and its wrappers must forward AsDurable");
+  }
+  absl::StatusOr<EntryId> last = database->ReadLastEntry();
+  if (!last.ok()) return last;
+  if (!checkpoints && *last != EntryId{}) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the database has entries up to index ", last->index.value,
+                     ", but must start empty without checkpoints; set ReplicaConfig::checkpoints"));
+  }
+  database->last_entry_ = *last;
+  return last;
+}
+
+std::unique_ptr<StateView> SnapshotAccess::Freeze(StateMachine& machine,
+                                                  const SnapshotMeta& snapshot) {
+  if (DurableStateMachine* const database = machine.AsDurable()) database->snapshot_ = snapshot;
+  return machine.Freeze();
+}
+
+absl::Status SnapshotAccess::Restore(StateMachine& machine, const SnapshotMeta& snapshot,
+                                     SnapshotSource& source) {
+  if (DurableStateMachine* const database = machine.AsDurable()) database->snapshot_ = snapshot;
+  return machine.Restore(source);
+}
+
+}  // namespace blixard::raft
