@@ -51,7 +51,6 @@ class OutcomeRecord final : public OutcomeSink {
 class DurableStateMachine : public StateMachine {
  public:
   // Returns the ID that the latest Execute or RestoreDatabase stored, or {} for a new database.
-  // Called once, at the start.
   virtual absl::StatusOr<EntryId> ReadLastEntry() = 0;
 
   // Applies an entry as StateMachine::Apply would, in one transaction that needs no sync. That

@@ -341,6 +341,64 @@ TEST_F(SnapshotExchangeTest, TransferWaitsForASlotAndThenSendsTheNewestSnapshot)
   EXPECT_EQ(peer_.store->newest(), MetaOf(7));
 }
 
+class CheckpointExchangeTest : public SnapshotExchangeTest {
+ protected:
+  void WriteCheckpoint(uint64_t index) {
+    SnapshotMeta meta = MetaOf(index);
+    meta.is_checkpoint = true;
+    ASSERT_THAT(WriteSnapshot(*leader_.store, meta, "mark"), IsOk());
+  }
+
+  void ExpectWaitsForFullSnapshot() {
+    EXPECT_EQ(TickLeader(2 * kTimeoutTicks), 0);
+    ASSERT_THAT(leader_.events, SizeIs(1));
+    EXPECT_EQ(leader_.events[0].kind, SnapshotEvent::Kind::kFullWanted);
+    leader_.events.clear();
+  }
+
+  void Resume(const absl::Status& written) {
+    SnapshotTask task{.kind = SnapshotTask::Kind::kResume, .status = written};
+    leader_.exchange->Send(task, leader_.events);
+    TickUntilEnded();
+    ASSERT_THAT(leader_.events, SizeIs(1));
+    EXPECT_EQ(leader_.events[0].status, written);
+  }
+};
+
+TEST_F(CheckpointExchangeTest, CheckpointIsNotSentUntilAFullSnapshotReplacesIt) {
+  WriteCheckpoint(6);
+  Order(6);
+  ExpectWaitsForFullSnapshot();
+  ASSERT_THAT(WriteSnapshot(*leader_.store, MetaOf(6), "state"), IsOk());
+  Resume(absl::OkStatus());
+  EXPECT_EQ(ReadNewest(*peer_.store).value(), "state");
+}
+
+TEST_F(CheckpointExchangeTest, CheckpointsDuringTheWaitForASlotAreNotSubstituted) {
+  RequestAllSlots();
+  Order(5);
+  WriteCheckpoint(6);
+  WriteCheckpoint(7);
+  const TransferSlots::Ticket next(slots_, kPeer, nullptr);
+  others_.pop_front();
+  ExpectWaitsForFullSnapshot();
+  EXPECT_FALSE(next.is_granted());
+  ASSERT_THAT(WriteSnapshot(*leader_.store, MetaOf(8), "state"), IsOk());
+  WriteCheckpoint(9);
+  Resume(absl::OkStatus());
+  EXPECT_EQ(peer_.store->newest(), MetaOf(8));
+}
+
+TEST_F(CheckpointExchangeTest, FailedFullSnapshotFreesTheSlot) {
+  leader_.transport.slots = &slots_;
+  WriteCheckpoint(6);
+  Order(6);
+  RequestAllSlots();
+  ExpectWaitsForFullSnapshot();
+  Resume(absl::ResourceExhaustedError("disk is full"));
+  EXPECT_TRUE(others_.back().is_granted());
+}
+
 TEST_F(SnapshotExchangeTest, SnapshotThatCannotBeOpenedAfterTheWaitFreesItsSlot) {
   RequestAllSlots();
   Order(9);
