@@ -51,6 +51,9 @@ struct Outcomes final : OutcomeSink {
     }
   }
 
+  void StopReplica(const absl::Status& error) override { failure.Update(error); }
+
+  absl::Status failure;
   std::vector<std::optional<std::string>> values;
   std::optional<size_t> wrong_position;
 };

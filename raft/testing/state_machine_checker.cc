@@ -8,71 +8,32 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/types.h"
+#include "raft/runtime/durable_state_machine.h"
 #include "raft/runtime/pass_through_planner.h"
+#include "raft/runtime/snapshots/snapshot_access.h"
+#include "raft/testing/checker_model.h"
 #include "raft/testing/checker_streams.h"
 
 namespace blixard::raft {
 namespace {
 
+using checker_internal::DescribeDifference;
+using checker_internal::DescribeEvents;
+using checker_internal::FrozenView;
+using checker_internal::LoggedEntry;
+using checker_internal::Member;
 using checker_internal::Outcomes;
 using checker_internal::PieceSource;
+using checker_internal::Quote;
 using checker_internal::StringSink;
 
 constexpr size_t kMembers = 3;
 constexpr size_t kMaxLiveViews = 2;
-constexpr size_t kMaxShownEvents = 12;
 constexpr size_t kFullBatchRequests = 1024;  // at least; as many as a Replica offers at once
-
-std::string Quote(absl::string_view bytes) {
-  constexpr size_t kShownBytes = 80;
-  return absl::StrCat("\"", absl::CHexEscape(bytes.substr(0, kShownBytes)),
-                      bytes.size() > kShownBytes ? "\"..." : "\"");
-}
-
-std::string DescribeDifference(absl::string_view got, absl::string_view want) {
-  constexpr size_t kContextBytes = 30;
-  const size_t at = std::ranges::mismatch(got, want).in1 - got.begin();
-  const size_t from = at - std::min(at, kContextBytes);
-  return absl::StrCat("differs at byte ", at, ": ", Quote(got.substr(from)),
-                      ", but the reference replica has ", Quote(want.substr(from)));
-}
-
-// An entry without requests raises the level, or stands for an election or a membership change.
-struct LoggedEntry {
-  Term term{};
-  FeatureLevel level{};  // of the group, from this entry on
-  std::string payload{};
-  std::vector<AppliedRequest> requests{};
-  std::string planned_by{};  // the leader, and what had been done to it
-  // Set by the commit, from the reference replica.
-  size_t history_size = 0;
-  std::string saved{};
-};
-
-struct Member {
-  std::string name;
-  CheckedReplica parts{};
-  size_t applied = 0;
-  size_t snapshot = 0;   // the entry from which it restarts
-  bool in_term = false;  // between BeginTerm and EndTerm
-  std::vector<std::string> events{};
-  // With the entries at which they were frozen. After `parts`, which they must not outlive.
-  std::deque<std::pair<size_t, std::unique_ptr<StateView>>> views{};
-};
-
-// The member's start, and its latest events.
-std::string DescribeEvents(const Member& member) {
-  const auto later = absl::MakeConstSpan(member.events).subspan(1);
-  const size_t shown = std::min(later.size(), kMaxShownEvents);
-  return absl::StrCat(member.name, " ", member.events.front(), shown < later.size() ? "; ..." : "",
-                      shown > 0 ? "; " : "", absl::StrJoin(later.last(shown), "; "));
-}
 
 // One log, of which the entries after `committed_` exist only on the leader. After the first
 // failure, no further step is taken.
@@ -116,7 +77,7 @@ class Checker {
     if (percent < 52) return Commit(Between(committed_, last()));
     if (percent < 74) return CatchUp(member, Between(member.applied, committed_));
     if (percent < 81) return Freeze(member);
-    if (percent < 87) return WriteView(member);
+    if (percent < 87) return WriteViewAndPerhapsRestart(member);
     if (percent < 92) return InstallSnapshot(member);
     if (percent < 94) return Restart(member);
     if (percent < 96) return Elect();
@@ -289,6 +250,7 @@ class Checker {
     lent_payload_ = entry.payload;
     machine.Apply({.term = entry.term, .index = LogIndex{index}}, lent_payload_, outcomes);
     std::ranges::fill(lent_payload_, '?');  // it was valid during the call only
+    if (!outcomes.failure.ok()) Fail(member, index, "Apply failed: " + outcomes.failure.ToString());
     if (outcomes.wrong_position.has_value()) {
       Fail(member, index,
            absl::StrCat("Apply set outcome ", *outcomes.wrong_position,
@@ -317,6 +279,7 @@ class Checker {
   }
 
   void CheckState(Member& member, absl::string_view subject) {
+    if (member.is_replaying()) return;
     if (ok()) CompareView(member, member.applied, *member.parts.state_machine->Freeze(), subject);
     CheckInvariant(member);
   }
@@ -359,15 +322,25 @@ class Checker {
   void Freeze(Member& member) {
     if (member.applied == 0) return;
     if (member.views.size() == kMaxLiveViews) member.views.pop_front();
-    member.views.emplace_back(member.applied, member.parts.state_machine->Freeze());
+    const bool is_checkpoint = options_.config.checkpoints && (member.is_replaying() || !OneIn(3));
+    member.views.push_back({member.applied, is_checkpoint,
+                            SnapshotAccess::Freeze(*member.parts.state_machine,
+                                                   MetaOf(member.applied, is_checkpoint))});
   }
 
   void WriteView(Member& member) {
     if (member.views.empty()) return;
-    const auto [index, view] = std::move(member.views.front());
+    const auto [index, is_checkpoint, view] = std::move(member.views.front());
     member.views.pop_front();
     member.events.push_back(
         absl::StrCat("wrote the view of entry ", index, " at entry ", member.applied));
+    if (DurableStateMachine* const database = member.parts.state_machine->AsDurable()) {
+      const absl::Status synced = database->Sync(LogIndex{member.snapshot});
+      if (!synced.ok()) return Fail(member, index, "Sync failed: " + synced.ToString());
+      member.events.push_back(absl::StrCat("synced, pruning through entry ", member.snapshot));
+      if (OneIn(4)) return;  // the snapshot is lost, so a restart needs all later outcomes
+    }
+    if (is_checkpoint) return KeepSnapshot(member, index, Write(member, index, *view));
     CompareView(member, index, *view, "the view");
     if (OneIn(4) && !log_[index].saved.empty()) {
       StringSink full;
@@ -375,8 +348,27 @@ class Checker {
       if (view->WriteTo(full).ok()) Fail(member, index, "WriteTo ignored the error of its sink");
       CompareView(member, index, *view, "the view, when written again,");
     }
-    member.snapshot = std::max(member.snapshot, index);
+    KeepSnapshot(member, index, std::nullopt);
+  }
+
+  // A missing sync, or pruning too much, shows only until the next snapshot.
+  void WriteViewAndPerhapsRestart(Member& member) {
+    const bool syncs = options_.config.checkpoints && !member.views.empty();
+    WriteView(member);
+    if (syncs && ok() && OneIn(2)) Restart(member);
+  }
+
+  void KeepSnapshot(Member& member, size_t index, std::optional<std::string> checkpoint) {
+    if (index <= member.snapshot) return;
+    member.snapshot = index;
+    member.checkpoint = std::move(checkpoint);
     ForgetOldStates();
+  }
+
+  SnapshotMeta MetaOf(size_t index, bool is_checkpoint = false) const {
+    return {.last = {.term = log_[index].term, .index = LogIndex{index}},
+            .configuration = {},
+            .is_checkpoint = is_checkpoint};
   }
 
   // Keeps the memory from growing with the product of entries and state.
@@ -384,14 +376,15 @@ class Checker {
     size_t needed = committed_;
     for (const Member& member : members_) {
       needed = std::min(needed, member.snapshot);
-      if (!member.views.empty()) needed = std::min(needed, member.views.front().first);
+      if (!member.views.empty()) needed = std::min(needed, member.views.front().index);
     }
     for (; forgotten_ < needed; ++forgotten_) std::string().swap(log_[forgotten_].saved);
   }
 
   void InstallSnapshot(Member& member) {
-    if (&member == &leader() || member.applied == committed_) return;
-    const size_t index = Between(member.applied + 1, committed_);
+    const size_t reached = std::max(member.applied, member.replay_end);
+    if (&member == &leader() || reached == committed_) return;
+    const size_t index = Between(reached + 1, committed_);
     if (member.applied > 0 && OneIn(8)) return InstallDamagedSnapshot(member, index);
     RestoreOverState(member, index);
   }
@@ -399,7 +392,12 @@ class Checker {
   void RestoreOverState(Member& member, size_t index) {
     member.events.push_back(absl::StrCat("restored the snapshot of entry ", index,
                                          " over its state of entry ", member.applied));
+    member.checkpoint.reset();
     Restore(member, index);
+    DurableStateMachine* const database = member.parts.state_machine->AsDurable();
+    if (!ok() || database == nullptr) return;
+    if (database->ReadLastEntry().value_or(EntryId{}) == MetaOf(index).last) return;
+    Fail(member, index, "RestoreDatabase did not store the last entry");
   }
 
   void InstallDamagedSnapshot(Member& member, size_t index) {
@@ -408,7 +406,7 @@ class Checker {
     member.events.push_back(absl::StrCat("got a read error in the snapshot of entry ", index));
     PieceSource source(bytes.substr(0, random_.Below(bytes.size())), random_.Next());
     source.is_damaged = true;
-    if (member.parts.state_machine->Restore(source).ok()) {
+    if (SnapshotAccess::Restore(*member.parts.state_machine, MetaOf(index), source).ok()) {
       return Fail(member, index, "Restore succeeded without the whole snapshot");
     }
     CheckState(member, "the state after a failed Restore");
@@ -417,8 +415,9 @@ class Checker {
 
   void Restore(Member& member, size_t index) {
     StateMachine& machine = *member.parts.state_machine;
-    PieceSource source(log_[index].saved, random_.Next());
-    const absl::Status status = machine.Restore(source);
+    PieceSource source(member.checkpoint ? *member.checkpoint : log_[index].saved, random_.Next());
+    const absl::Status status =
+        SnapshotAccess::Restore(machine, MetaOf(index, member.checkpoint.has_value()), source);
     if (!status.ok()) return Fail(member, index, "Restore failed: " + status.ToString());
     if (log_[index].level.raft > 0) machine.SetLevel(log_[index].level);
     member.applied = member.snapshot = index;
@@ -429,24 +428,48 @@ class Checker {
     EndTerm(member);
     member.views.clear();
     member.parts.planner = nullptr;  // first, since it may refer to the state machine
+    const std::function<CheckedReplica()> reopen = std::move(member.parts.reopen);
     member.parts = {};
     member.events.clear();
-    Start(member);
+    Start(member, options_.config.checkpoints ? reopen : options_.create);
     if (&member == &leader()) Elect();
   }
 
-  void Start(Member& member) {
+  void Start(Member& member) { Start(member, options_.create); }
+
+  void Start(Member& member, const std::function<CheckedReplica()>& create) {
     member.applied = 0;
-    member.parts = options_.create();
+    member.parts = create();
     if (member.parts.planner == nullptr) {
       member.parts.planner = std::make_shared<PassThroughPlanner>();
     }
     if (member.parts.state_machine == nullptr) {
       return failure_.Update(absl::InvalidArgumentError("create returned no state machine"));
     }
-    if (member.snapshot == 0) return member.events.push_back("started empty");
-    member.events.push_back(absl::StrCat("restarted from the snapshot of entry ", member.snapshot));
-    Restore(member, member.snapshot);
+    const char* const kind = member.checkpoint ? "checkpoint" : "snapshot";
+    member.events.push_back(member.snapshot == 0 ? "started empty"
+                                                 : absl::StrCat("restarted from the ", kind,
+                                                                " of entry ", member.snapshot));
+    OpenDatabase(member);
+    if (ok() && member.snapshot > 0) Restore(member, member.snapshot);
+  }
+
+  void OpenDatabase(Member& member) {
+    const bool checkpoints = options_.config.checkpoints;
+    const absl::StatusOr<EntryId> stored =
+        SnapshotAccess::Open(*member.parts.state_machine, checkpoints);
+    if (absl::IsInvalidArgument(stored.status())) return failure_.Update(stored.status());
+    if (checkpoints && !member.parts.reopen) {
+      return failure_.Update(
+          absl::InvalidArgumentError("with checkpoints, a replica needs reopen"));
+    }
+    if (!stored.ok()) return Fail(member, 0, "the start failed: " + stored.status().ToString());
+    const size_t index = member.replay_end = stored->index.value;
+    if (index > 0) member.events.push_back(absl::StrCat("had a database at entry ", index));
+    if (index <= committed_ && *stored == MetaOf(index).last) return;
+    Fail(member, index,
+         absl::StrCat("ReadLastEntry returned term ", stored->term.value,
+                      ", which is not that of an applied entry"));
   }
 
   void Fail(const Member& member, size_t index, absl::string_view problem) {

@@ -9,8 +9,9 @@
 // On one thread, without a network or a Replica, it does what state_machine.h and planner.h allow:
 // batches of any size, plans that are never committed, new leaders, replicas that lag, views that
 // are written after further entries, restores, failing snapshot streams, restarts and a rising
-// feature level. After every entry and restore, it compares the replica's outcomes and saved bytes
-// with those of a reference replica, which only applies the log. It cannot find data races.
+// feature level; for a DurableStateMachine also checkpoints, pruning and replay. After every entry
+// and restore, it compares the replica's outcomes and saved bytes with those of a reference
+// replica, which only applies the log. It cannot find data races.
 #ifndef BLIXARD_RAFT_TESTING_STATE_MACHINE_CHECKER_H_
 #define BLIXARD_RAFT_TESTING_STATE_MACHINE_CHECKER_H_
 
@@ -47,10 +48,15 @@ struct CheckedReplica {
   // this replica's state, oldest first. Replicas agree on a planner's wrong decision, so only the
   // invariant can find one.
   std::function<absl::Status(absl::Span<const AppliedRequest> history)> invariant{};
+  // Needed with ReplicaConfig::checkpoints. Returns a new replica on this one's database, after
+  // this one's state machine has been destroyed. It may drop the transactions after the latest
+  // Sync.
+  std::function<CheckedReplica()> reopen{};
 };
 
 struct CheckerOptions {
-  // Returns a replica with the empty state. Called again for each restart.
+  // Returns a replica with the empty state, and for a DurableStateMachine a new database. Without
+  // checkpoints, it is called again for each restart.
   std::function<CheckedReplica()> create{};
   // Returns a request, for a leader that has applied `level`. Not every request is committed. Draw
   // from few names, so that requests collide and delete, and the state stays small: it is saved
@@ -58,7 +64,8 @@ struct CheckerOptions {
   std::function<std::string(memory::SplitMix& random, FeatureLevel level)> next_request{};
   uint64_t seed = 1;    // the same seed gives the same calls
   size_t steps = 1000;  // about every fourth step commits an entry
-  // As you deploy it. `max_request_bytes`, `max_batch_bytes` and `async_planning` have an effect.
+  // As you deploy it. Only `max_request_bytes`, `max_batch_bytes`, `async_planning` and
+  // `checkpoints` have an effect.
   ReplicaConfig config{};
   // The checker sleeps this long before a last replica replays the log, so that it also finds a
   // clock of whole seconds. In a loop over seeds, one run with a delay is enough.
