@@ -11,7 +11,9 @@
 namespace blixard::raft {
 
 void Chaos::Begin(const Fault& fault) {
-  if (ChangesNetwork(fault, /*begins=*/true) || TroublesDisk(fault) || AsksGroup(fault)) return;
+  if (ChangesNetwork(fault, /*begins=*/true) || TroublesDisk(fault) || TroublesDatabase(fault) ||
+      AsksGroup(fault))
+    return;
   Machine& machine = parts_.room.at(fault.a);
   switch (fault.kind) {
     case FaultKind::kCrash:
@@ -52,7 +54,13 @@ void Chaos::End(const Fault& fault) {
     case FaultKind::kDiskFull:
       if (--machine.full == 0) machine.replica->disk().set_capacity_bytes(UINT64_MAX);
       return;
+    case FaultKind::kSlowApplies:
+      machine.applies_slower -= static_cast<int64_t>(fault.amount) * kMillisecond;
+      return;
+    case FaultKind::kBusySlots:
+      return machine.replica->OccupyTransferSlots(false);
     case FaultKind::kHarmDisk:
+    case FaultKind::kHarmSnapshot:
       if (machine.disk == Machine::Disk::kHarmed) parts_.room.EndProcess(fault.a, kSecond);
       return;
     default:
@@ -143,10 +151,33 @@ bool Chaos::TroublesDisk(const Fault& fault) {
                               kDiskFullFrom);
       return true;
     case FaultKind::kHarmDisk:
+    case FaultKind::kHarmSnapshot:
       Harm(fault);
       return true;
     case FaultKind::kLoseDisk:
       if (parts_.room.CanDoWithout(fault.a)) parts_.room.LoseDisk(fault.a);
+      return true;
+    default:
+      return false;
+  }
+}
+
+bool Chaos::TroublesDatabase(const Fault& fault) {
+  Machine& machine = parts_.room.at(fault.a);
+  switch (fault.kind) {
+    case FaultKind::kFailExecute:
+      machine.down_for = fault.duration;
+      machine.replica->database().FailCommit(fault.amount);
+      return true;
+    case FaultKind::kFailDatabaseSync:
+      machine.down_for = fault.duration;
+      machine.replica->database().FailSync(fault.amount);
+      return true;
+    case FaultKind::kSlowApplies:
+      machine.applies_slower += static_cast<int64_t>(fault.amount) * kMillisecond;
+      return true;
+    case FaultKind::kBusySlots:
+      machine.replica->OccupyTransferSlots(true);
       return true;
     default:
       return false;
@@ -158,7 +189,8 @@ void Chaos::Harm(const Fault& fault) {
   Machine& machine = parts_.room.at(fault.a);
   const HarmedPlaces places{.log_directory = std::string(kLogDirectory),
                             .snapshot_directory = std::string(kSnapshotDirectory)};
-  if (!HarmDisk(machine.replica->disk(), places, fault.amount).has_value()) return;
+  const auto harm = fault.kind == FaultKind::kHarmDisk ? HarmDisk : HarmNewestSnapshot;
+  if (!harm(machine.replica->disk(), places, fault.amount).has_value()) return;
   machine.disk = Machine::Disk::kHarmed;
   machine.was_harmed = true;
   parts_.coverage.Hit(Rare::kDiskHarmed);

@@ -29,6 +29,7 @@ class Chaos {
  private:
   bool ChangesNetwork(const Fault& fault, bool begins);
   bool TroublesDisk(const Fault& fault);
+  bool TroublesDatabase(const Fault& fault);
   bool AsksGroup(const Fault& fault);
   void AskReplica(const Fault& fault);
   void ChangeLink(Link link, bool cut);

@@ -17,6 +17,7 @@ namespace {
 struct Effect {
   Fault fault;
   Rare rare;
+  bool needs_databases = false;
 };
 
 // At every machine in turn, so that the leader is among them.
@@ -57,20 +58,28 @@ std::vector<Effect> Effects() {
       {{.kind = kTransferLeader}, Rare::kTransferDone},
       {{.kind = kForgetLeader}, Rare::kLeaderForgotten},
       {{.duration = 3 * kSecond, .kind = kForeignDisk}, Rare::kForeignDisk},
+      {{.duration = kSecond, .kind = kFailExecute, .amount = 1}, Rare::kFailedExecuteStop, true},
+      {{.duration = kSecond, .kind = kFailDatabaseSync, .amount = 1},
+       Rare::kFailedDatabaseSyncStop,
+       true},
+      {{.duration = kSecond, .kind = kSlowApplies, .amount = 300}, Rare::kAppliesSlowed, true},
+      {{.duration = kSecond, .kind = kBusySlots}, Rare::kSlotsOccupied, true},
+      {{.duration = kSecond, .kind = kHarmSnapshot}, Rare::kSnapshotSetAside, true},
   };
 }
 
 constexpr uint64_t kSeed = 2;
 constexpr uint32_t kVoters = 3;
 
-Coverage CoverageOf(const std::vector<Fault>& faults) {
-  const WorldResult result = RunWorld({.seed = kSeed, .replicas = kVoters, .faults = faults});
+Coverage CoverageOf(const std::vector<Fault>& faults, uint64_t seed) {
+  const WorldResult result = RunWorld({.seed = seed, .replicas = kVoters, .faults = faults});
   EXPECT_EQ(result.violation, "");
   return result.coverage;
 }
 
 TEST(ChaosTest, EachKindOfFaultDoesWhatItSays) {
-  const Coverage quiet = CoverageOf({});
+  const Coverage quiet_in_memory = CoverageOf({}, kSeed);
+  const Coverage quiet_with_databases = CoverageOf({}, DatabaseSeed(0));
   for (const Effect& effect : Effects()) {
     SCOPED_TRACE(testing::Message() << ToString(effect.fault) << " " << RareName(effect.rare));
     std::vector<Fault> faults;
@@ -81,7 +90,9 @@ TEST(ChaosTest, EachKindOfFaultDoesWhatItSays) {
       fault.time = (15 + 5 * int64_t{i}) * kSecond;
       faults.push_back(fault);
     }
-    EXPECT_GT(CoverageOf(faults).hits(effect.rare), quiet.hits(effect.rare));
+    const uint64_t seed = effect.needs_databases ? DatabaseSeed(0) : kSeed;
+    const Coverage& quiet = effect.needs_databases ? quiet_with_databases : quiet_in_memory;
+    EXPECT_GT(CoverageOf(faults, seed).hits(effect.rare), quiet.hits(effect.rare));
     const bool comes_of_itself =
         effect.rare == Rare::kMemberAdded || effect.rare == Rare::kMessageReordered;
     EXPECT_TRUE(comes_of_itself || quiet.hits(effect.rare) == 0);

@@ -76,7 +76,29 @@ absl::string_view RareName(Rare rare) {
       "stalled_leader_deposed",
       "foreign_disk",
       "foreign_disk_without_identity",
-      "removal_told"};
+      "removal_told",
+      "checkpoint_taken",
+      "full_snapshot_taken",
+      "full_replaces_checkpoint",
+      "entry_replayed",
+      "outcomes_pruned",
+      "database_tail_lost",
+      "database_restored",
+      "failed_execute_stop",
+      "wiped_log_refused",
+      "old_database_refused",
+      "foreign_database_refused",
+      "missing_option_refused",
+      "applies_slowed",
+      "slots_occupied",
+      "idle_group_joined",
+      "checkpoint_during_replay",
+      "checkpoint_found_after_wait",
+      "full_snapshot_shared",
+      "full_wanted_during_replay",
+      "outcomes_gone",
+      "database_restored_at_start",
+      "failed_database_sync_stop"};
   return kNames[static_cast<size_t>(rare)];
 }
 

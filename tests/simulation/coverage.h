@@ -85,10 +85,36 @@ enum class Rare : uint8_t {
   kForeignDisk,
   kForeignDiskWithoutIdentity,  // the group had only its founding mark
   kRemovalTold,
+  // Only in worlds with databases.
+  kCheckpointTaken,
+  kFullSnapshotTaken,       // of a database
+  kFullReplacesCheckpoint,  // of the same entry
+  kEntryReplayed,           // from its stored outcomes
+  kOutcomesPruned,
+  kDatabaseTailLost,
+  kDatabaseRestored,
+  kFailedExecuteStop,
+  kWipedLogRefused,
+  kOldDatabaseRefused,
+  kForeignDatabaseRefused,
+  kMissingOptionRefused,
+  kAppliesSlowed,
+  kSlotsOccupied,  // other groups held all transfer slots
+  kIdleGroupJoined,
+  // A few hundred random seeds can miss these, so durable_world_test.cc aims at each of them.
+  kCheckpointDuringReplay,
+  kCheckpointFoundAfterWait,  // by a transfer that had waited, e.g. for its slot
+  kFullSnapshotShared,        // a second transfer waited for it
+  kFullWantedDuringReplay,
+  kOutcomesGone,  // a fallback needed outcomes that a restore had deleted
+  kDatabaseRestoredAtStart,
+  kFailedDatabaseSyncStop,
   kCount,
 };
 
 inline constexpr size_t kRareCount = static_cast<size_t>(Rare::kCount);
+// A search of random seeds must reach this many, from the first one on.
+inline constexpr size_t kRequiredRareCount = static_cast<size_t>(Rare::kCheckpointDuringReplay);
 
 absl::string_view RareName(Rare rare);
 

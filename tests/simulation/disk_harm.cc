@@ -79,4 +79,12 @@ std::optional<std::string> HarmDisk(MemoryFileSystem& disk, const HarmedPlaces& 
   return done;
 }
 
+std::optional<std::string> HarmNewestSnapshot(MemoryFileSystem& disk, const HarmedPlaces& places,
+                                              uint64_t seed) {
+  memory::SplitMix random(seed);
+  const std::vector<Stretch> snapshots = Snapshots(disk, places.snapshot_directory);
+  if (snapshots.empty()) return std::nullopt;
+  return Flip(disk, std::ranges::max(snapshots, {}, &Stretch::path), random);
+}
+
 }  // namespace blixard::raft

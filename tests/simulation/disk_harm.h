@@ -24,6 +24,10 @@ struct HarmedPlaces {
 std::optional<std::string> HarmDisk(MemoryFileSystem& disk, const HarmedPlaces& places,
                                     uint64_t seed);
 
+// As HarmDisk, but flips a bit of the newest snapshot.
+std::optional<std::string> HarmNewestSnapshot(MemoryFileSystem& disk, const HarmedPlaces& places,
+                                              uint64_t seed);
+
 }  // namespace blixard::raft
 
 #endif  // BLIXARD_TESTS_SIMULATION_DISK_HARM_H_

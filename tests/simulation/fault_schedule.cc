@@ -41,7 +41,12 @@ constexpr std::array<KindRow, kFaultKinds> kRows = {{
     {"change_members", 8, 0, 0, UINT32_MAX},
     {"transfer_leader", 4, 0, 0, 0},
     {"forget_leader", 2, 0, 0, 0},
-    {"foreign_disk", 0, 0, 0, 0},  // see AddFoundingFaults
+    {"foreign_disk", 0, 0, 0, 0},            // see AddFoundingFaults
+    {"fail_execute", 0, 2 * kSecond, 1, 8},  // see AddDatabaseFaults, also for those below
+    {"fail_database_sync", 0, 2 * kSecond, 1, 1},
+    {"slow_applies", 0, 8 * kSecond, 200, 1400},
+    {"busy_slots", 0, 15 * kSecond, 0, 0},
+    {"harm_snapshot", 0, kSecond, 0, UINT32_MAX},
 }};
 
 // What clocks are allowed to do where leases depend on them.
@@ -78,6 +83,69 @@ std::array<uint32_t, kFaultKinds> DrawWeights(memory::SplitMix& random, bool goo
   }
   if (sum == 0) weights[0] = 1;
   return weights;
+}
+
+// Sets the amount and the duration.
+void DrawExtent(memory::SplitMix& random, const FaultScheduleOptions& options, Fault& fault) {
+  const KindRow& row = RowOf(fault.kind, options);
+  fault.amount = fault.kind == FaultKind::kPartition
+                     ? random.Below(uint64_t{1} << (options.replicas + options.clients))
+                     : row.least + random.Below(row.most - row.least + 1);
+  if (row.longest > 0) {
+    fault.duration = row.longest / 10 +
+                     static_cast<VirtualTime>(random.Below(static_cast<uint64_t>(row.longest)));
+  }
+}
+
+// Episodes of faults that matter only together. Many hit all machines, to include the leader.
+void AddDatabaseFaults(const FaultScheduleOptions& options, std::vector<Fault>& faults) {
+  using enum FaultKind;
+  memory::SplitMix random(options.seed ^ 0x6461746162617365);
+  const auto add = [&](Fault fault) {
+    fault.b = (fault.a + 1) % options.replicas;
+    if (fault.time < options.until) faults.push_back(fault);
+  };
+  const auto draw = [&](FaultKind kind, VirtualTime time, uint32_t replica) {
+    Fault fault{.time = time, .kind = kind, .a = replica};
+    DrawExtent(random, options, fault);
+    add(fault);
+  };
+  const auto draw_for_all = [&](FaultKind kind, VirtualTime time) {
+    for (uint32_t replica = 0; replica < options.replicas; ++replica) draw(kind, time, replica);
+  };
+  for (uint64_t episodes = 1 + random.Below(5); episodes > 0; --episodes) {
+    const auto time = static_cast<VirtualTime>(random.Below(static_cast<uint64_t>(options.until)));
+    const auto replica = static_cast<uint32_t>(random.Below(std::min(options.replicas, 3U)));
+    switch (random.Below(6)) {
+      case 0:
+        draw(kFailExecute, time, replica);
+        break;
+      case 1:
+        draw(kFailDatabaseSync, time, replica);
+        break;
+      case 2:
+        draw(kHarmSnapshot, time, replica);
+        break;
+      case 3:  // a new member waits for a slot
+        draw(kLoseDisk, time, replica);
+        draw_for_all(kBusySlots, time);
+        break;
+      case 4:  // a member is far behind a leader that is replaying
+        add({.time = time, .duration = 6 * kSecond, .kind = kCrash, .a = replica});
+        draw_for_all(kSlowApplies, time + (5 * kSecond));
+        draw_for_all(kProcessEnd, time + (5 * kSecond));
+        break;
+      default:  // without clients, the restart after a new member restores its full snapshot
+        add({.time = time,
+             .duration = 8 * kSecond,
+             .kind = kPartition,
+             .amount = (uint64_t{1} << options.replicas) - 1});
+        draw(kLoseDisk, time, replica);
+        draw_for_all(kProcessEnd, time + (3 * kSecond));
+        draw(kHarmSnapshot, time + (8 * kSecond), (replica + 1) % options.replicas);
+        break;
+    }
+  }
 }
 
 // The other faults rarely hit the first election, or keep a founder away until the group is in use.
@@ -131,22 +199,16 @@ std::vector<Fault> DrawFaults(const FaultScheduleOptions& options) {
   while (true) {
     now += static_cast<VirtualTime>(random.Below(static_cast<uint64_t>(2 * mean_gap)));
     if (now >= options.until) {
+      if (options.has_databases) AddDatabaseFaults(options, faults);
       AddFoundingFaults(options, faults);
       return faults;
     }
     Fault fault{.time = now, .kind = DrawKind(random, weights)};
-    const KindRow& row = RowOf(fault.kind, options);
     fault.a = static_cast<uint32_t>(random.Below(options.replicas));
     fault.b = static_cast<uint32_t>(
         (fault.a + 1 + random.Below(std::max<uint32_t>(options.replicas, 2) - 1)) %
         options.replicas);
-    fault.amount = fault.kind == FaultKind::kPartition
-                       ? random.Below(uint64_t{1} << (options.replicas + options.clients))
-                       : row.least + random.Below(row.most - row.least + 1);
-    if (row.longest > 0) {
-      fault.duration = row.longest / 10 +
-                       static_cast<VirtualTime>(random.Below(static_cast<uint64_t>(row.longest)));
-    }
+    DrawExtent(random, options, fault);
     faults.push_back(fault);
   }
 }

@@ -39,6 +39,12 @@ enum class FaultKind : uint8_t {
   kTransferLeader,  // the leader is asked to hand over to a
   kForgetLeader,    // a forgets its leader
   kForeignDisk,     // a runs on the disk of another group, drawn from `amount`
+  // Only in worlds with databases.
+  kFailExecute,       // one of the next transactions (amount) of a's database fails
+  kFailDatabaseSync,  // likewise, of its syncs
+  kSlowApplies,       // a takes `amount` milliseconds longer for each batch of entries
+  kBusySlots,         // other groups hold all of a's transfer slots
+  kHarmSnapshot,      // as kHarmDisk, in a's newest snapshot
   kCount,
 };
 
@@ -68,6 +74,7 @@ struct FaultScheduleOptions {
   uint32_t clients = 0;
   VirtualTime until = 0;
   bool good_clocks = false;  // all count nearly the same time
+  bool has_databases = false;
 };
 
 // By time. Every fault is over by itself; the world ends what is left when it heals.

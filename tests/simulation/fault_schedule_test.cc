@@ -13,8 +13,11 @@ constexpr uint32_t kReplicas = 5;
 constexpr VirtualTime kUntil = 30 * kSecond;
 
 std::vector<Fault> Draw(uint64_t seed, bool good_clocks = false) {
-  return DrawFaults(
-      {.seed = seed, .replicas = kReplicas, .until = kUntil, .good_clocks = good_clocks});
+  return DrawFaults({.seed = seed,
+                     .replicas = kReplicas,
+                     .until = kUntil,
+                     .good_clocks = good_clocks,
+                     .has_databases = seed % 4 == 1});
 }
 
 std::string Printed(const std::vector<Fault>& faults) {

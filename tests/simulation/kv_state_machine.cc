@@ -132,11 +132,12 @@ uint64_t KvRegisters::digest() const {
 }
 
 // A few more sessions than clients: whoever registers again evicts somebody before long.
-KvStateMachine::KvStateMachine()
-    : sessions_(registers_, {.max_sessions = kSimulatedClients + 2,
-                             .window = 2,
-                             .max_outcome_bytes = 64,
-                             .outcome_bytes = 256}) {}
+KvStateMachine::KvStateMachine(StateMachine* registers)
+    : sessions_(registers != nullptr ? *registers : registers_,
+                {.max_sessions = kSimulatedClients + 2,
+                 .window = 2,
+                 .max_outcome_bytes = 64,
+                 .outcome_bytes = 256}) {}
 
 void KvStateMachine::Apply(EntryId id, absl::string_view payload, OutcomeSink& outcomes) {
   sessions_.Apply(id, payload, outcomes);

@@ -26,6 +26,8 @@ namespace blixard::raft {
 inline constexpr size_t kSimulatedKeys = 6;
 inline constexpr size_t kSimulatedClients = 5;
 
+using KvValues = std::array<uint64_t, kSimulatedKeys>;
+
 // What is proposed inside a session. Values are never 0, which means absent.
 struct KvCommand {
   OperationKind kind = OperationKind::kRead;
@@ -47,17 +49,19 @@ uint64_t DecodeKvOutcome(absl::string_view bytes);
 // The registers, behind the sessions. Requests of one entry in PassThroughPlanner's format.
 class KvRegisters final : public StateMachine {
  public:
+  explicit KvRegisters(const KvValues& values = {}) : values_(values) {}
+
   void Apply(EntryId id, absl::string_view payload, OutcomeSink& outcomes) override;
   std::unique_ptr<StateView> Freeze() override;
   absl::Status Restore(SnapshotSource& source) override;
 
-  uint64_t value(size_t key) const { return values_[key]; }
+  const KvValues& values() const { return values_; }
   uint64_t digest() const;
   // What took effect since this was asked last.
   std::vector<KvCommand> TakeFresh() { return std::move(fresh_); }
 
  private:
-  std::array<uint64_t, kSimulatedKeys> values_ = {};
+  KvValues values_;
   std::vector<KvCommand> fresh_;
   std::string outcome_;
 };
@@ -73,17 +77,24 @@ class KvStateMachine : public StateMachine {
     std::vector<KvCommand> fresh;  // what took effect
   };
 
-  KvStateMachine();
+  KvStateMachine() : KvStateMachine(nullptr) {}
 
   void Apply(EntryId id, absl::string_view payload, OutcomeSink& outcomes) override;
   std::unique_ptr<StateView> Freeze() override { return sessions_.Freeze(); }
   absl::Status Restore(SnapshotSource& source) override;
 
-  uint64_t value(size_t key) const { return registers_.value(key); }
+  virtual uint64_t value(size_t key) const { return registers_.values()[key]; }
   virtual uint64_t digest() const;
   virtual Planner& planner() { return planner_; }
   // Since it was cleared last.
   std::vector<Record>& records() { return records_; }
+
+ protected:
+  // `registers` replaces the built-in ones, unless it is null.
+  explicit KvStateMachine(StateMachine* registers);
+
+  SessionStateMachine& sessions() { return sessions_; }
+  const SessionTable& session_table() const { return sessions_.sessions(); }
 
  private:
   KvRegisters registers_;

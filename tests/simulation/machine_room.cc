@@ -26,6 +26,13 @@ bool ChangesAreConfirmed(const RawNode& leader) {
   return leader.confirmed_change() == leader.GetStatus().configuration_index;
 }
 
+// Its replica has read all that it will ever use.
+void TrustDisk(Machine& machine) {
+  if (machine.disk != Machine::Disk::kLost) machine.disk = Machine::Disk::kSound;
+  machine.was_harmed = false;
+  machine.may_lack_outcomes = false;
+}
+
 }  // namespace
 
 Machine::DiskFailure Machine::TakeDiskFailure() {
@@ -55,8 +62,8 @@ void MachineRoom::Restart(uint32_t index, bool blank) {
   if (absl::Status started = machine.replica->Start(); !started.ok()) {
     return NoticeBadStart(index, started);
   }
-  if (!lost) machine.disk = Machine::Disk::kSound;
-  machine.was_harmed = false;  // it has read all that it will ever use
+  machine.may_lack_outcomes = machine.was_harmed && machine.replica->may_lack_outcomes();
+  if (!machine.may_lack_outcomes) TrustDisk(machine);
   ScheduleTick(index);
 }
 
@@ -82,7 +89,7 @@ void MachineRoom::ScheduleRestart(uint32_t index, VirtualTime down_for) {
 void MachineRoom::PowerOff(uint32_t index, VirtualTime down_for) {
   Machine& machine = machines_[index];
   machine.replica->End();
-  machine.replica->disk().Crash(&parts_.random);
+  machine.replica->LosePower(parts_.random);
   parts_.coverage.Hit(Rare::kCrash);
   ScheduleRestart(index, down_for);
 }
@@ -98,6 +105,9 @@ void MachineRoom::EndProcess(uint32_t index, VirtualTime down_for) {
 void MachineRoom::NoticeFailure(uint32_t index) {
   Machine& machine = machines_[index];
   const bool dead = machine.replica->disk().dead();
+  if (machine.may_lack_outcomes && machine.replica->running() &&
+      !machine.replica->may_lack_outcomes())
+    TrustDisk(machine);
   if (machine.restarts || (machine.replica->running() && !dead)) return;
   if (dead) {
     parts_.coverage.Hit(Rare::kCrashInWrite);
@@ -109,6 +119,15 @@ void MachineRoom::NoticeFailure(uint32_t index) {
     const bool write = failed == Machine::DiskFailure::kWrite;
     parts_.coverage.Hit(write ? Rare::kFailedWriteStop : Rare::kFailedSyncStop);
     return EndForDiskFailure(index);
+  }
+  const VirtualDatabase::Failures& database = machine.replica->database().failures();
+  if (database.any() && failure == VirtualDatabase::Error()) {
+    parts_.coverage.Hit(database.sync ? Rare::kFailedDatabaseSyncStop : Rare::kFailedExecuteStop);
+    return EndForDiskFailure(index);
+  }
+  if (machine.may_lack_outcomes && absl::IsDataLoss(failure)) {  // a documented limit
+    parts_.coverage.Hit(Rare::kOutcomesGone);
+    return LoseDisk(index);
   }
   if (machine.was_harmed && absl::IsDataLoss(failure)) {
     return ScheduleRestart(index, machine.down_for);
@@ -134,6 +153,7 @@ void MachineRoom::LoseDisk(uint32_t index) {
   machine.replica->ReplaceDisk();
   machine.disk = Machine::Disk::kLost;
   machine.was_harmed = false;
+  machine.may_lack_outcomes = false;
   machine.rejoins = true;
   parts_.coverage.Hit(Rare::kDiskLost);
   parts_.agenda.After(kSecond / 2, EventKind::kOperator, index);
@@ -197,6 +217,10 @@ void MachineRoom::Repair() {
     machine.down_for = kSoonAfterRepair;
     machine.clock.SetPace(parts_.agenda.now(), 1000);
     machine.disk_slower = 0;
+    machine.applies_slower = 0;
+    machine.replica->FreeTransferSlots();
+    machine.replica->database().FailCommit(0);
+    machine.replica->database().FailSync(0);
     MemoryFileSystem& disk = machine.replica->disk();
     disk.DieAt(0);
     disk.FailSync(0);

@@ -29,6 +29,7 @@ struct Machine {
   VirtualTime paused_until = 0;
   LocalClock clock;
   VirtualTime disk_slower = 0;
+  VirtualTime applies_slower = 0;
   VirtualTime down_for = kSecond;     // when the process stops by itself
   uint32_t full = 0;                  // faults that fill the disk
   bool runs_foreign_replica = false;  // so its own cannot start
@@ -37,7 +38,9 @@ struct Machine {
   uint64_t failed_writes = 0;         // among them
   Disk disk = Disk::kSound;
   bool was_harmed = false;  // since a start read it through: it may be refused
-  bool rejoins = false;     // a new disk, and no voter yet
+  // It fell back from a damaged snapshot that its database was restored from, and is replaying.
+  bool may_lack_outcomes = false;
+  bool rejoins = false;  // a new disk, and no voter yet
 
   // What failed since this was asked last.
   enum class DiskFailure : uint8_t { kNone, kWrite, kSync };

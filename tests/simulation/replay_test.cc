@@ -31,7 +31,7 @@ std::string TraceOf(uint64_t seed) {
 }
 
 TEST(ReplayTest, TwoProcessesSeeTheSameRunToTheByte) {
-  for (const uint64_t seed : {1, 2, 12, 13}) {
+  for (const uint64_t seed : {1, 2, 12, 13, 256}) {
     const std::string trace = TraceOf(seed);
     EXPECT_GT(trace.size(), 100'000u);
     EXPECT_NE(trace.find(" hash "), std::string::npos);

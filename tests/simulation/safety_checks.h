@@ -83,6 +83,7 @@ class SafetyChecks {
   // A client was told that its request was executed.
   void OnAcknowledged(uint32_t client, uint32_t sequence);
 
+  void Require(bool holds, absl::string_view what, ReplicaId replica, LogIndex index);
   void Fail(std::string violation) {
     if (violation_.empty()) violation_ = std::move(violation);
   }
@@ -123,7 +124,6 @@ class SafetyChecks {
   };
 
   static size_t Slot(ReplicaId replica) { return static_cast<size_t>(replica) - 1; }
-  void Require(bool holds, absl::string_view what, ReplicaId replica, LogIndex index);
   void CheckStoredState(ReplicaId replica, const HardState& after);
   void CheckVote(ReplicaId voter, Term term, ReplicaId candidate);
   bool StoredBefore(const Message& reply) const;

@@ -159,7 +159,7 @@ SeedSearchResult SearchSeeds(const SeedSearchOptions& options,
 
 std::vector<std::string> NeverHit(const Coverage& coverage) {
   std::vector<std::string> names;
-  for (size_t i = 0; i < kRareCount; ++i) {
+  for (size_t i = 0; i < kRequiredRareCount; ++i) {
     const auto rare = static_cast<Rare>(i);
     if (coverage.hits(rare) == 0) names.emplace_back(RareName(rare));
   }

@@ -89,10 +89,10 @@ TEST(SeedSearchTest, MissesTheSeedsOfAProcessThatEndedBetweenTwo) {
 
 TEST(NeverHitTest, NamesThePathsThatWereNeverGone) {
   Coverage coverage;
-  EXPECT_EQ(NeverHit(coverage).size(), kRareCount);
-  for (size_t i = 0; i + 1 < kRareCount; ++i) coverage.Hit(static_cast<Rare>(i));
+  EXPECT_EQ(NeverHit(coverage).size(), kRequiredRareCount);
+  for (size_t i = 0; i + 1 < kRequiredRareCount; ++i) coverage.Hit(static_cast<Rare>(i));
   EXPECT_THAT(NeverHit(coverage),
-              testing::ElementsAre(RareName(static_cast<Rare>(kRareCount - 1))));
+              testing::ElementsAre(RareName(static_cast<Rare>(kRequiredRareCount - 1))));
 }
 
 TEST(RunIsolatedTest, SaysHowTheRunEnded) {

@@ -92,7 +92,7 @@ void PrintText(const Flags& flags, const Finding& finding) {
                finding.search.slowest_heal_seconds);
   for (size_t i = 0; i < kRareCount; ++i) {
     const auto rare = static_cast<Rare>(i);
-    absl::PrintF("  %-24s %d\n", RareName(rare), finding.search.coverage.hits(rare));
+    absl::PrintF("  %-30s %d\n", RareName(rare), finding.search.coverage.hits(rare));
   }
   for (const std::string& name : finding.never_hit) absl::PrintF("never went: %s\n", name);
   if (!finding.search.failed_seed.has_value()) return;
@@ -240,6 +240,8 @@ int Main(int argc, char** argv) {
       "  tools/simulate --seeds 20000\n"
       "  tools/simulate --start 4711 --seeds 1 --trace\n"
       "  tools/simulate --start 4711 --seeds 1 --history /tmp/history.jsonl\n\n"
+      "From seed 256 on, a quarter of the seeds keep their state in a database, with checkpoints:\n"
+      "256 to 287, 384 to 415, and so on.\n\n"
       "On a failure it prints the seed, what was violated, the faults without which it does not\n"
       "happen, and the command that repeats it. A seed that ends its process has failed, and one\n"
       "that has not ended after two minutes.\n\n"

@@ -43,7 +43,8 @@ ReplicaConfig ConfigOf(const VirtualReplicaOptions& options) {
       .max_retained_bytes = 1024 * times,
       .async_planning = options.asynchronous,
       .async_tasks = options.asynchronous,
-      .stall_timeout = options.asynchronous ? absl::Milliseconds(1500) : absl::InfiniteDuration()};
+      .stall_timeout = options.asynchronous ? absl::Milliseconds(1500) : absl::InfiniteDuration(),
+      .checkpoints = options.database_checks != nullptr};
 }
 
 // So small that a snapshot is many pieces, and more than fit the window.
@@ -144,14 +145,14 @@ absl::Status VirtualReplica::Open() {
   snapshots_ = *std::move(store);
   if (!snapshots_->damage().empty()) coverage_.Hit(Rare::kSnapshotSetAside);
   NoteSnapshots();
-  state_machine_ = options_.state.make(options_.id, life_ + 1);
-  absl::StatusOr<RestoredLog> restored =
-      RestoreState({.storage = *storage_,
+  DiskState disk = {.storage = *storage_,
                     .log = std::move(log),
                     .snapshot = snapshots_->newest(),
                     .open_snapshot = [this](EntryId last) { return OpenData(*snapshots_, last); },
-                    .bootstrap = {.voters = options_.voters}},
-                   *state_machine_);
+                    .bootstrap = {.voters = options_.voters},
+                    .checkpoints = config_.checkpoints};
+  state_machine_ = MakeStateMachine(disk);
+  absl::StatusOr<RestoredLog> restored = RestoreState(std::move(disk), *state_machine_);
   if (!restored.ok()) return restored.status();
   ++life_;
   config_.seed = options_.seed + life_;
@@ -166,6 +167,12 @@ absl::Status VirtualReplica::Open() {
   if (!node.ok()) return node.status();
   StartLoop(*std::move(node));
   return absl::OkStatus();
+}
+
+std::unique_ptr<KvStateMachine> VirtualReplica::MakeStateMachine(const DiskState& disk) {
+  if (has_database()) return OpenDatabase(disk);
+  if (options_.state.make == nullptr) return std::make_unique<KvStateMachine>();
+  return options_.state.make(options_.id, life_ + 1);
 }
 
 void VirtualReplica::NoteSnapshots() {
@@ -188,10 +195,15 @@ void VirtualReplica::StartLoop(std::unique_ptr<RawNode> node) {
     checks_.OnRestored(options_.id, applied.index, state_machine_->digest());
     state_machine_->records().clear();
   }
+  // Otherwise its replay would wait for a peer, which may be waiting for a full snapshot.
+  checks_.Require(node->commit_index() >= database_.content().last.index,
+                  "a start does not know that the database's last entry is committed", id(),
+                  node->commit_index());
   writer_ = std::make_unique<LogWriter>(*storage_, outlet_, latencies_);
-  saver_ = std::make_unique<SnapshotSaver>(*snapshots_, pace_);
-  exchange_ = std::make_unique<SnapshotExchange>(
-      ExchangeOptions(config_, options_.state.times_larger), *snapshots_, outlet_);
+  saver_ = std::make_unique<SnapshotSaver>(*snapshots_, pace_, state_machine_->AsDurable());
+  exchange_ =
+      std::make_unique<SnapshotExchange>(ExchangeOptions(config_, options_.state.times_larger),
+                                         *snapshots_, outlet_, [this] { WakeCourier(); });
   applier_ = std::make_unique<Applier>(*state_machine_, applied, latencies_);
   desk_.Open(*state_machine_);
   loop_ = std::make_unique<ReplicaLoop>(
@@ -273,6 +285,7 @@ void VirtualReplica::Tick() {
 void VirtualReplica::ReplaceDisk() {
   CHECK(!running());
   disk_.Replace();
+  database_ = {};
   has_stored_proposal_ = false;
   options_.voters.clear();
   Upgrade();  // whoever puts in a disk does that, too
@@ -363,6 +376,7 @@ void VirtualReplica::Round(uint64_t more_ticks) {
       may_compact ? std::optional(DescribeRetention()) : std::nullopt;
   absl::Status status = loop_->Round(batch_, passed.ticks + more_ticks, passed.missed);
   if (!status.ok()) return Fail(std::move(status));
+  if (database_.failures().any()) checks_.Fail("a replica runs on after its database has failed");
   if (before.has_value()) CheckRetention(*before);
   if (leased && !loop_->node().LeaseRead().has_value()) coverage_.Hit(Rare::kLeaseEndedByStall);
   TakeWork();
@@ -484,7 +498,8 @@ void VirtualReplica::RunApplies() {
   for (std::unique_ptr<ApplyTask>& task : applies_) {
     applier_->Run(*task);
     applied_term_ = task->applied.term;
-    if (task->status.ok()) ReportApplied(*task);
+    if (task->status.ok() || has_database()) ReportApplied(*task);
+    CheckFreeze(*task);
     state_machine_->records().clear();
   }
   batch_.applied.swap(applies_);
@@ -523,6 +538,7 @@ void VirtualReplica::RunPrepare() {
 void VirtualReplica::RunSnapshots() {
   for (SnapshotTask& task : snapshot_tasks_) {
     const bool writes = task.kind == SnapshotTask::Kind::kWrite;
+    if (writes) CheckSnapshotWrite(task.meta);
     batch_.snapshot_events.push_back(saver_->Execute(task));
     if (writes && batch_.snapshot_events.back().status.ok()) coverage_.Hit(Rare::kSnapshotWritten);
   }
@@ -537,12 +553,17 @@ void VirtualReplica::RunCourier() {
   courier_wakes_ = false;
   SnapshotEvents events;
   for (SnapshotTask& task : std::exchange(to_send_, {})) {
-    coverage_.Hit(Rare::kSnapshotSent);
+    if (task.kind == SnapshotTask::Kind::kSend) coverage_.Hit(Rare::kSnapshotSent);
     exchange_->Send(task, events);
   }
   exchange_->set_is_blank(loop_->is_blank());
   for (const std::string& frame : std::exchange(frames_, {})) exchange_->Receive(frame);
+  const size_t events_before_work = events.size();
   exchange_->Work(events);
+  for (size_t i = events_before_work; i < events.size(); ++i) {
+    if (events[i].kind == SnapshotEvent::Kind::kFullWanted)
+      coverage_.Hit(Rare::kCheckpointFoundAfterWait);
+  }
   if (absl::Status status = snapshots_->status(); !status.ok()) return Fail(std::move(status));
   NoteSnapshots();
   // The next start would make it a voter that has forgotten its vote.
@@ -551,19 +572,29 @@ void VirtualReplica::RunCourier() {
     checks_.Fail("a replica without data stores a snapshot in which it is a voter");
   if (events.empty()) return;
   for (SnapshotEvent& event : events) {
-    if (event.status.ok()) coverage_.Hit(Rare::kSnapshotDelivered);
+    if (event.kind == SnapshotEvent::Kind::kFullWanted) {
+      NoteFullWanted();
+    } else if (event.status.ok()) {
+      coverage_.Hit(Rare::kSnapshotDelivered);
+    }
     batch_.snapshot_events.push_back(std::move(event));
   }
   Round();
 }
 
+// A task that failed has acknowledged the entries before the failure.
 void VirtualReplica::ReportApplied(const ApplyTask& task) {
+  const std::optional<LogIndex> failed = database_.failures().entry;
+  if (failed.has_value() && *failed <= applied())
+    return checks_.Fail("an entry is acknowledged although its Execute failed");
+  if (task.restore.has_value() && task.restore->last.index > applied()) return;
   auto record = state_machine_->records().begin();
   if (task.restore.has_value() && task.restore->last.index > LogIndex{0}) {  // else it has no data
     checks_.OnRestored(options_.id, task.restore->last.index, record->digest);
     ++record;
   }
   for (const ApplyItem& item : task.items) {
+    if (item.entry.index > applier_->applied()) return;
     SafetyChecks::Applied applied{.id = item.entry.id(),
                                   .payload_crc32c = item.entry.payload_crc32c,
                                   .has_state = item.entry.type == EntryType::kCommand};

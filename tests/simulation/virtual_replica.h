@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "memory_optimization/object_pool.h"
+#include "memory_optimization/split_mix.h"
 #include "raft/core/message.h"
 #include "raft/core/raw_node.h"
 #include "raft/core/raw_node_config.h"
@@ -22,12 +24,14 @@
 #include "raft/runtime/replica/log_writer.h"
 #include "raft/runtime/replica/plan_task.h"
 #include "raft/runtime/replica/replica_loop.h"
+#include "raft/runtime/replica/restore_state.h"
 #include "raft/runtime/replica/tick_counter.h"
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/replica_request.h"
 #include "raft/runtime/snapshots/snapshot_exchange.h"
 #include "raft/runtime/snapshots/snapshot_saver.h"
 #include "raft/runtime/snapshots/snapshot_task.h"
+#include "raft/runtime/snapshots/transfer_slots.h"
 #include "raft/runtime/snapshots/write_pace.h"
 #include "raft/runtime/stage_clock.h"
 #include "raft/runtime/stage_latencies.h"
@@ -36,10 +40,12 @@
 #include "tests/raft/storage/memory_file_system.h"
 #include "tests/simulation/checked_storage.h"
 #include "tests/simulation/coverage.h"
+#include "tests/simulation/database_checks.h"
 #include "tests/simulation/event_queue.h"
 #include "tests/simulation/kv_state_machine.h"
 #include "tests/simulation/request_desk.h"
 #include "tests/simulation/safety_checks.h"
+#include "tests/simulation/virtual_database.h"
 
 namespace blixard::raft {
 
@@ -80,8 +86,8 @@ struct ElectionSettings {
 
 // What a group replicates, made anew for each life of a replica.
 struct ReplicatedState {
-  std::function<std::unique_ptr<KvStateMachine>(ReplicaId, uint32_t life)> make =
-      [](ReplicaId, uint32_t) { return std::make_unique<KvStateMachine>(); };
+  // Null: the registers alone, in memory or in a database.
+  std::function<std::unique_ptr<KvStateMachine>(ReplicaId, uint32_t life)> make = nullptr;
   size_t times_larger = 1;      // than KvStateMachine's: so are all limits in bytes
   FeatureLevel old_level = {};  // the newest that a replica knows before its upgrade
 };
@@ -97,6 +103,9 @@ struct VirtualReplicaOptions {
   ReplicatedState state = {};
   bool asynchronous = false;    // sets async_planning, async_tasks and a stall timeout
   bool marks_when_old = false;  // otherwise its old version knows no founding mark
+  // Not null: the registers are in a database, with ReplicaConfig::checkpoints.
+  DatabaseChecks* database_checks = nullptr;
+  bool has_transfer_slots = false;  // as in a GroupHub
 };
 
 // Where the world's checks and counters are told of it all.
@@ -139,8 +148,14 @@ class VirtualReplica : private LeadershipListener {
   void RunCourier();
   void DeliverPiece(const std::string& frame);
 
-  // The disk is another one, and empty: from now on the replica waits to be added to a group. Not
-  // while it runs.
+  // The disk and the database lose what was not synced, or a part of it. Not while it runs.
+  void LosePower(memory::SplitMix& random);
+  // Other groups of its process take all transfer slots, or give them back. Calls nest.
+  void OccupyTransferSlots(bool occupies);
+  void FreeTransferSlots();
+
+  // The disk is another one, and empty, and so is the database: from now on the replica waits to be
+  // added to a group. Not while it runs.
   void ReplaceDisk();
   // Likewise, after the group has removed the replica.
   void BeginAnew();
@@ -153,6 +168,9 @@ class VirtualReplica : private LeadershipListener {
   LogIndex applied() const { return applier_->applied(); }
   uint64_t state_digest() const { return state_machine_->digest(); }
   MemoryFileSystem& disk() { return disk_; }
+  VirtualDatabase& database() { return database_; }
+  // Its replay has to pass entries whose outcomes a restore of the database has deleted.
+  bool may_lack_outcomes() const;
   ReplicaId id() const { return options_.id; }
 
  private:
@@ -182,6 +200,15 @@ class VirtualReplica : private LeadershipListener {
   void ReportApplied(const ApplyTask& task);
   void WakeCourier();
   void NoteSnapshots();
+  std::unique_ptr<KvStateMachine> MakeStateMachine(const DiskState& disk);
+
+  // virtual_replica_database.cc
+  bool has_database() const { return options_.database_checks != nullptr; }
+  bool is_replaying() const;
+  std::unique_ptr<KvStateMachine> OpenDatabase(const DiskState& disk);
+  void CheckFreeze(const ApplyTask& task);
+  void CheckSnapshotWrite(const SnapshotMeta& meta);
+  void NoteFullWanted();
 
   // The exchange's frames do not say from whom they are.
   class Outlet final : public Transport {
@@ -190,6 +217,9 @@ class VirtualReplica : private LeadershipListener {
     void Send(const Message& message) override;
     void Flush() override {}
     void SendFrame(ReplicaId to, absl::string_view frame) override;
+    TransferSlots* transfer_slots() override {
+      return replica_.options_.has_transfer_slots ? &replica_.slots_ : nullptr;
+    }
 
    private:
     VirtualReplica& replica_;
@@ -204,6 +234,10 @@ class VirtualReplica : private LeadershipListener {
   StageLatencies latencies_;
   UnlimitedWritePace pace_;
   MemoryFileSystem disk_;
+  VirtualDatabase database_;  // stays empty in a world without databases
+  TransferSlots slots_;
+  std::list<TransferSlots::Ticket> other_groups_tickets_;
+  int slot_occupations_ = 0;
   RequestDesk desk_;
   uint32_t life_ = 0;
   bool has_stored_proposal_ = false;
@@ -235,7 +269,8 @@ class VirtualReplica : private LeadershipListener {
   SnapshotTasks to_send_;         // for the exchange, like what follows
   std::vector<std::string> frames_;
   bool courier_wakes_ = false;
-  bool preparing_ = false;  // a segment is being made ahead
+  bool preparing_ = false;                // a segment is being made ahead
+  bool is_full_snapshot_wanted_ = false;  // since the last one was taken
 };
 
 }  // namespace blixard::raft

@@ -13,6 +13,7 @@
 #include "tests/simulation/chaos.h"
 #include "tests/simulation/client_mail.h"
 #include "tests/simulation/convergence.h"
+#include "tests/simulation/database_checks.h"
 #include "tests/simulation/disk_operator.h"
 #include "tests/simulation/foreign_replica.h"
 #include "tests/simulation/linearizability.h"
@@ -31,6 +32,12 @@ namespace {
 
 constexpr VirtualTime kLookAgain = 200 * kMillisecond;  // while waiting for the cluster to converge
 constexpr uint32_t kOperationsAfterHeal = 2;            // of every client
+
+// Tests and mutants rely on the schedules of the seeds before the first with databases. A block has
+// every value of the settings that follow a seed's low bits.
+constexpr uint64_t kFirstDatabaseSeed = 256;
+constexpr uint64_t kDatabaseSeedsPerBlock = 32;
+constexpr uint64_t kSeedsPerBlock = 4 * kDatabaseSeedsPerBlock;
 
 uint32_t VotersOf(const WorldOptions& options) {
   if (options.replicas != 0) return options.replicas;
@@ -75,6 +82,10 @@ bool IsAsynchronous(const WorldOptions& options) {
 // In a quarter of the worlds, some founders start on a release without the founding mark.
 bool HasUnmarkedFounders(const WorldOptions& options) { return options.seed / 8 % 4 == 3; }
 
+bool HasTransferSlots(const WorldOptions& options) {
+  return HasDatabases(options) && options.seed % 3 != 0;
+}
+
 class World final : public ReplicaSurroundings {
  public:
   explicit World(const WorldOptions& options);
@@ -116,6 +127,8 @@ class World final : public ReplicaSurroundings {
   void LeaveJoint();
   void ReplaceRejectedLearner();
   bool Converged();
+  bool MembersHaveApplied(LogIndex index) const;
+  bool ReplaceMemberOfIdleGroup();
   void Finish(WorldResult& result);
 
   const WorldOptions options_;
@@ -125,6 +138,7 @@ class World final : public ReplicaSurroundings {
   Agenda agenda_;
   RunTrace trace_;
   SafetyChecks checks_;
+  DatabaseChecks database_checks_;
   Coverage coverage_;
   VirtualNetwork network_;
   Workload workload_;
@@ -139,7 +153,10 @@ class World final : public ReplicaSurroundings {
   VirtualTime foreign_until_ = 0;
   bool healed_ = false;
   bool converged_ = false;
+  bool has_replaced_idle_member_ = false;
+  VirtualTime last_fault_ = options_.chaos;
   uint32_t completed_at_heal_ = 0;
+  LogIndex committed_at_heal_;
   uint64_t events_ = 0;
 };
 
@@ -150,6 +167,7 @@ World::World(const WorldOptions& options)
       random_(options.seed),
       trace_({.keep = options.keep_trace, .print = options.print_trace}),
       checks_(replicas_),
+      database_checks_(checks_),
       network_(replicas_ + kSimulatedClients, random_.Next()),
       workload_(random_.Next(), replicas_, checks_, coverage_),
       room_({.agenda = agenda_, .random = random_, .checks = checks_, .coverage = coverage_}),
@@ -166,14 +184,17 @@ void World::AddMachines() {
   std::vector<ReplicaId> voters;
   for (uint32_t i = 0; i < voters_; ++i) voters.push_back(ReplicaId{i + 1});
   for (uint32_t i = 0; i < replicas_; ++i) {
-    VirtualReplicaOptions replica{.id = ReplicaId{i + 1},
-                                  .voters = {},
-                                  .seed = random_.Next(),
-                                  .priority = PriorityOf(options_, i),
-                                  .elections = ElectionsOf(options_),
-                                  .state = options_.state,
-                                  .asynchronous = IsAsynchronous(options_),
-                                  .marks_when_old = !HasUnmarkedFounders(options_)};
+    VirtualReplicaOptions replica{
+        .id = ReplicaId{i + 1},
+        .voters = {},
+        .seed = random_.Next(),
+        .priority = PriorityOf(options_, i),
+        .elections = ElectionsOf(options_),
+        .state = options_.state,
+        .asynchronous = IsAsynchronous(options_),
+        .marks_when_old = !HasUnmarkedFounders(options_),
+        .database_checks = HasDatabases(options_) ? &database_checks_ : nullptr,
+        .has_transfer_slots = HasTransferSlots(options_)};
     if (i < voters_) {
       replica.voters = voters;
       replica.old_lives = static_cast<uint32_t>((options_.seed + i) % 3);
@@ -386,7 +407,9 @@ void World::ScheduleAppends(ReplicaId replica) {
 // Half of the time at once, as the runtime does for a lone request.
 void World::ScheduleApplies(ReplicaId replica) {
   const VirtualTime drawn = DrawMicroseconds(0, 1000);
-  ScheduleWork(replica, EventKind::kApplies, drawn < 500 * kMicrosecond ? 0 : drawn);
+  const VirtualTime slower = room_.of(replica).applies_slower;
+  if (slower > 0) coverage_.Hit(Rare::kAppliesSlowed);
+  ScheduleWork(replica, EventKind::kApplies, slower + (drawn < 500 * kMicrosecond ? 0 : drawn));
 }
 
 // Some plans are slow enough to be overtaken. On a slowed machine some exceed the stall timeout.
@@ -478,6 +501,7 @@ void World::Heal() {
   network_.Heal();
   room_.Repair();
   completed_at_heal_ = workload_.least_completed();
+  committed_at_heal_ = checks_.committed();
   agenda_.After(kLookAgain, EventKind::kLookForConvergence);
 }
 
@@ -510,13 +534,42 @@ bool World::Converged() {
   LeaveJoint();
   if (workload_.least_completed() < completed_at_heal_ + kOperationsAfterHeal) return false;
   if (!room_.operator_is_done()) return false;
+  // A member must catch up although new checkpoints keep replacing the leader's full snapshot.
+  if (HasDatabases(options_) && !MembersHaveApplied(committed_at_heal_)) return false;
   workload_.Finish();
   return workload_.idle() && WhyNotConverged(room_).empty();
 }
 
+bool World::MembersHaveApplied(LogIndex index) const {
+  const VirtualReplica* leader = room_.Leader();
+  return leader != nullptr && std::ranges::all_of(room_.machines(), [&](const Machine& machine) {
+           const VirtualReplica& replica = *machine.replica;
+           return !leader->node().configuration().HasMember(replica.id()) ||
+                  (replica.running() && replica.applied() >= index);
+         });
+}
+
+// No later entry helps the new member to a full snapshot. Founders come first: a former voter makes
+// the leader take a checkpoint of its last entry. Returns false if no machine can be spared.
+bool World::ReplaceMemberOfIdleGroup() {
+  for (uint32_t i = 0; i < replicas_; ++i) {
+    if (room_.at(i).replica.get() == room_.Leader() || !room_.CanDoWithout(i)) continue;
+    room_.LoseDisk(i);
+    last_fault_ = agenda_.now();
+    return true;
+  }
+  return false;
+}
+
 void World::LookForConvergence() {
   converged_ = Converged();
-  if (!converged_ && agenda_.now() > options_.chaos + options_.heal) {
+  if (converged_ && has_replaced_idle_member_) {
+    coverage_.Hit(Rare::kIdleGroupJoined);
+  } else if (converged_ && HasDatabases(options_)) {
+    has_replaced_idle_member_ = ReplaceMemberOfIdleGroup();
+    converged_ = !has_replaced_idle_member_;
+  }
+  if (!converged_ && agenda_.now() > last_fault_ + options_.heal) {
     const std::string why = WhyNotConverged(room_);
     checks_.Fail(absl::StrCat("not converged ", options_.heal / kSecond,
                               " s after the last fault: ", why.empty() ? "a client waits" : why,
@@ -538,7 +591,7 @@ void World::Finish(WorldResult& result) {
   result.events = events_;
   result.checks = checks_.checks();
   result.simulated = agenda_.now();
-  result.converged_after = agenda_.now() - options_.chaos;
+  result.converged_after = agenda_.now() - last_fault_;
   result.replicas = voters_;
   result.coverage = coverage_;
   result.faults = faults_;
@@ -546,12 +599,23 @@ void World::Finish(WorldResult& result) {
 
 }  // namespace
 
+bool HasDatabases(const WorldOptions& options) {
+  return options.state.make == nullptr && options.seed >= kFirstDatabaseSeed &&
+         options.seed % kSeedsPerBlock < kDatabaseSeedsPerBlock;
+}
+
+uint64_t DatabaseSeed(uint64_t number) {
+  return kFirstDatabaseSeed + (number / kDatabaseSeedsPerBlock * kSeedsPerBlock) +
+         (number % kDatabaseSeedsPerBlock);
+}
+
 std::vector<Fault> WorldFaults(const WorldOptions& options) {
   return DrawFaults({.seed = options.seed,
                      .replicas = MachinesOf(options),
                      .clients = kSimulatedClients,
                      .until = options.chaos,
-                     .good_clocks = ElectionsOf(options).lease.enabled});
+                     .good_clocks = ElectionsOf(options).lease.enabled,
+                     .has_databases = HasDatabases(options)});
 }
 
 WorldResult RunWorld(const WorldOptions& options) {

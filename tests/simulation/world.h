@@ -40,6 +40,12 @@ struct WorldResult {
   std::vector<Fault> faults;  // that were executed
 };
 
+// Whether the registers are in databases, with ReplicaConfig::checkpoints. So they are in a quarter
+// of the seeds from 256 on, unless the world replicates a state of its own.
+bool HasDatabases(const WorldOptions& options);
+// Enumerates those seeds, from 0.
+uint64_t DatabaseSeed(uint64_t number);
+
 // The schedule of a seed.
 std::vector<Fault> WorldFaults(const WorldOptions& options);
 
