@@ -376,7 +376,10 @@ BUGS = [
     _bug(
         "kS15AppliesBeforeStable",
         "entries are applied that are not durable here",
-        tests = ["RaftScenariosTest.S15_FollowerAppliesOnlyWhatIsStable"],
+        tests = [
+            "RaftScenariosTest.S15_FollowerAppliesOnlyWhatIsStable",
+            "DurableWorldTest.RestartsAfterAPowerLossDuringASlowWrite",
+        ],
         edits = [
             (
                 "raft/core:raft_log.h",
@@ -1249,5 +1252,260 @@ BUGS = [
         "a transfer in progress fills a voter that has lost its disk",
         tests = ["SnapshotExchangeTest.PeerThatLosesItsDiskRefusesTheTransferInProgress"],
         edits = [("raft/runtime:snapshots/snapshot_exchange.cc", "if (!is_blank_ ||", "if (BUG || !is_blank_ ||")],
+    ),
+
+    # Checkpoints: D1 snapshots, D2 replay, D3 the database and its log, D4 marks, D5 failures, D6 feature levels.
+    _bug(
+        "kD1CheckpointDoesNotSync",
+        "a checkpoint does not sync the database",
+        tests = ["DurableWorldTest.RestartsAfterCrashesAndPowerLosses"],
+        edits = [
+            (
+                "raft/runtime:snapshots/snapshot_saver.cc",
+                "database_ != nullptr && task.view != nullptr",
+                "database_ != nullptr && task.view != nullptr && !BUG",
+            ),
+        ],
+    ),
+    _bug(
+        "kD1CopiesWithoutPeer",
+        "a periodic snapshot copies the database",
+        tests = ["DurableWorldTest.MemberJoinsAnIdleGroup"],
+        edits = [
+            (
+                "raft/runtime:replica/replica_loop_snapshots.cc",
+                "config_.checkpoints && !FullSnapshotIsDue();",
+                "config_.checkpoints && !FullSnapshotIsDue() && !BUG;",
+            ),
+        ],
+    ),
+    _bug(
+        "kD1ResumesOneTransfer",
+        "a full snapshot serves only one waiting peer",
+        tests = ["DurableWorldTest.OneFullSnapshotServesAllWaitingPeers"],
+        edits = [
+            (
+                "raft/runtime:snapshots/snapshot_exchange.cc",
+                "    if (!std::exchange(current->second.waits_for_full, false) ||",
+                """    if (BUG && current->second.waits_for_full && written.ok()) next = sendings_.end();
+    if (!std::exchange(current->second.waits_for_full, false) ||""",
+            ),
+        ],
+    ),
+    _bug(
+        "kD2ReplayExecutesAgain",
+        "a replay executes entries again",
+        tests = ["DurableWorldTest.RestartsAfterCrashesAndPowerLosses"],
+        edits = [
+            (
+                "raft/runtime:replica/durable_state_machine.cc",
+                "if (id.index > last_entry_->index) {",
+                "if (id.index > last_entry_->index || BUG) {",
+            ),
+        ],
+    ),
+    _bug(
+        "kD2ReplayDropsOutcomes",
+        "a replay gives empty outcomes",
+        tests = ["DurableWorldTest.RestartsAfterCrashesAndPowerLosses"],
+        edits = [
+            (
+                "raft/runtime:replica/durable_state_machine.cc",
+                "    record_.bytes_ = *std::move(stored);",
+                """    record_.bytes_ = *std::move(stored);
+    if (BUG) record_.bytes_.resize(kRecordHeaderBytes);""",
+            ),
+        ],
+    ),
+    _bug(
+        "kD2PrunesTooFar",
+        "outcomes are pruned through the new checkpoint",
+        tests = ["DurableWorldTest.DamagedCheckpointFallsBackToTheOlderOne"],
+        edits = [
+            (
+                "raft/runtime:snapshots/snapshot_saver.cc",
+                "store_.fallback().value_or(EntryId{}).index",
+                "(BUG ? event.meta.last : store_.fallback().value_or(EntryId{})).index",
+            ),
+        ],
+    ),
+    _bug(
+        "kD2CopiesDuringReplay",
+        "a full snapshot is taken during the replay",
+        tests = ["DurableWorldTest.LeaderFinishesItsReplayBeforeAFullSnapshot"],
+        edits = [
+            (
+                "raft/runtime:replica/replica_loop_snapshots.cc",
+                "submitted_.index >= replay_end_;",
+                "(submitted_.index >= replay_end_ || BUG);",
+            ),
+            (
+                "raft/runtime:replica/durable_state_machine.cc",
+                "  CHECK_GE(snapshot->last.index, last_entry_->index)",
+                """  if (BUG) return FreezeDatabase();
+  CHECK_GE(snapshot->last.index, last_entry_->index)""",
+            ),
+        ],
+    ),
+    _bug(
+        "kD2ReplayNeedsQuorum",
+        "a start does not commit the database's last entry",
+        tests = ["DurableWorldTest.RestartsAfterCrashesAndPowerLosses"],
+        edits = [
+            (
+                "raft/runtime:replica/restore_state.cc",
+                "last.index, database->index});",
+                "last.index, BUG ? last.index : database->index});",
+            ),
+        ],
+    ),
+    _bug(
+        "kD3AcceptsOldDatabase",
+        "a start accepts a database that is behind its mark",
+        tests = ["DurableWorldTest.RestartsAfterCrashesAndPowerLosses"],
+        edits = [
+            (
+                "raft/runtime:replica/durable_state_machine.cc",
+                "if (database == mark ||",
+                "if (BUG || database == mark ||",
+            ),
+        ],
+    ),
+    _bug(
+        "kD3AcceptsWipedLog",
+        "a start accepts a database that is ahead of its log",
+        tests = ["DurableWorldTest.RestartsAfterCrashesAndPowerLosses"],
+        edits = [
+            (
+                "raft/runtime:replica/restore_state.cc",
+                "  if (database == snapshot) return true;",
+                """  if (BUG && database.index > LastOf(disk.log).index) return true;
+  if (database == snapshot) return true;""",
+            ),
+        ],
+    ),
+    _bug(
+        "kD3ComparesOnlyIndex",
+        "a start ignores the term of the database's last entry",
+        tests = ["DurableWorldTest.RestartsAfterCrashesAndPowerLosses"],
+        edits = [
+            (
+                "raft/runtime:replica/restore_state.cc",
+                "return Continues(disk.log, database) &&",
+                "return (BUG ? database.index <= LastOf(disk.log).index : Continues(disk.log, database)) &&",
+            ),
+        ],
+    ),
+    _bug(
+        "kD4SendsCheckpoint",
+        "a checkpoint is sent to a peer",
+        tests = ["DurableWorldTest.MemberJoinsAnIdleGroup"],
+        edits = [
+            (
+                "raft/runtime:snapshots/snapshot_exchange.cc",
+                "  if (sending.waits_for_full) {",
+                """  if (BUG) sending.waits_for_full = false;
+  if (sending.waits_for_full) {""",
+            ),
+        ],
+    ),
+    _bug(
+        "kD4SendsLaterCheckpoint",
+        "a checkpoint is sent if it was written during the wait for a slot",
+        tests = ["DurableWorldTest.CheckpointCompletesWhileATransferWaitsForItsSlot"],
+        edits = [
+            (
+                "raft/runtime:snapshots/snapshot_exchange.cc",
+                "(*reader)->meta().is_checkpoint;",
+                "(*reader)->meta().is_checkpoint && !(BUG && last != sending.message.log);",
+            ),
+        ],
+    ),
+    _bug(
+        "kD4SkipsIdleFullSnapshot",
+        "a full snapshot does not replace the checkpoint of the same entry",
+        tests = ["DurableWorldTest.MemberJoinsAnIdleGroup"],
+        edits = [
+            (
+                "raft/runtime:snapshots/snapshot_saver.cc",
+                "|| !newest->is_checkpoint;",
+                "|| !newest->is_checkpoint || BUG;",
+            ),
+        ],
+    ),
+    _bug(
+        "kD4StartsWithoutOption",
+        "a start without the option accepts a checkpoint",
+        tests = ["DurableWorldTest.RestartsAfterCrashesAndPowerLosses"],
+        edits = [
+            (
+                "raft/runtime:replica/restore_state.cc",
+                "is_checkpoint && !disk.checkpoints",
+                "is_checkpoint && !disk.checkpoints && !BUG",
+            ),
+        ],
+    ),
+    _bug(
+        "kD4CheckpointHasFullVersion",
+        "a checkpoint's file has the version of a full snapshot",
+        tests = ["DurableWorldTest.RestartsAfterCrashesAndPowerLosses"],
+        edits = [
+            (
+                "raft/storage:snapshot_format.cc",
+                "header.meta.is_checkpoint ? kCheckpointVersion",
+                "header.meta.is_checkpoint && !BUG ? kCheckpointVersion",
+            ),
+        ],
+    ),
+    _bug(
+        "kD5AcknowledgesFailedEntry",
+        "an entry is acknowledged although it stopped the replica",
+        tests = ["DurableWorldTest.FailedExecuteStopsTheReplica"],
+        edits = [
+            (
+                "raft/runtime:replica/applier.cc",
+                "if (!failure_.ok()) return;",
+                "if (!failure_.ok() && !BUG) return;",
+            ),
+        ],
+    ),
+    _bug(
+        "kD5SessionsHideFailure",
+        "the sessions do not forward StopReplica",
+        tests = ["DurableWorldTest.FailedExecuteStopsTheReplica"],
+        edits = [
+            (
+                "raft/runtime:sessions/session_state_machine.cc",
+                "outcomes_.StopReplica(error);",
+                "if (!BUG) outcomes_.StopReplica(error);",
+            ),
+        ],
+    ),
+    _bug(
+        "kD5IgnoresFailedSync",
+        "a checkpoint is written although the database's sync failed",
+        tests = ["DurableWorldTest.FailedSyncStopsTheReplica"],
+        edits = [
+            (
+                "raft/runtime:snapshots/snapshot_saver.cc",
+                """    if (!event.status.ok())
+""",
+                """    if (BUG) event.status = absl::OkStatus();
+    if (!event.status.ok())
+""",
+            ),
+        ],
+    ),
+    _bug(
+        "kD6CheckpointForgetsLevel",
+        "a start from a checkpoint does not set the feature level",
+        tests = ["DurableWorldTest.RestartsAfterCrashesAndPowerLosses"],
+        edits = [
+            (
+                "raft/runtime:replica/restore_state.cc",
+                "restored.ok() && level.raft > 0",
+                "restored.ok() && level.raft > 0 && !(BUG && disk.snapshot->is_checkpoint)",
+            ),
+        ],
     ),
 ]

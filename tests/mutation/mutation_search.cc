@@ -75,14 +75,17 @@ GroupNotice AskGroups(int bug, const SearchOptions& options) {
   return {.seed = needed, .hangs = false};
 }
 
-std::optional<uint64_t> WorldSeedsNeeded(int bug, const SearchOptions& options) {
-  for (uint64_t seed = 1; seed <= options.seeds; ++seed) {
+enum class Worlds : uint8_t { kAll, kWithDatabases };
+
+std::optional<uint64_t> WorldSeedsNeeded(int bug, const SearchOptions& options, Worlds worlds) {
+  for (uint64_t count = 1; count <= options.seeds; ++count) {
+    const uint64_t seed = worlds == Worlds::kAll ? count : DatabaseSeed(count - 1);
     const std::string violation = RunIsolated({.seed = seed}, [&](const WorldOptions& world) {
       mutation::active_bug = bug;
       alarm(options.seconds);
       return RunWorld(world);
     });
-    if (!violation.empty()) return seed;
+    if (!violation.empty()) return count;
   }
   return std::nullopt;
 }
@@ -108,7 +111,8 @@ SearchResult Search(const MutationRow& row, const SearchOptions& options) {
   }
   if (options.simulate && row.part < MutatedPart::kTransport) {
     result.simulator_tried = true;
-    result.simulator_seed = WorldSeedsNeeded(row.number, options);
+    const Worlds worlds = ScenarioOf(row).front() == 'D' ? Worlds::kWithDatabases : Worlds::kAll;
+    result.simulator_seed = WorldSeedsNeeded(row.number, options, worlds);
   }
   return result;
 }
@@ -127,8 +131,10 @@ std::string FindBrokenWithoutBug(absl::Span<const MutationRow> rows, const Searc
   if (groups.hangs || groups.seed.has_value()) return "random groups fail";
   SearchOptions few = options;
   few.seeds = std::min<uint64_t>(options.seeds, 3);
-  if (options.simulate && WorldSeedsNeeded(mutation::kNoBug, few).has_value()) {
-    return "a simulated world fails: see tools/simulate";
+  for (const Worlds worlds : {Worlds::kAll, Worlds::kWithDatabases}) {
+    if (options.simulate && WorldSeedsNeeded(mutation::kNoBug, few, worlds).has_value()) {
+      return "a simulated world fails: see tools/simulate";
+    }
   }
   return "";
 }
