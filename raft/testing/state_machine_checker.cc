@@ -338,6 +338,9 @@ class Checker {
       const absl::Status synced = database->Sync(LogIndex{member.snapshot});
       if (!synced.ok()) return Fail(member, index, "Sync failed: " + synced.ToString());
       member.events.push_back(absl::StrCat("synced, pruning through entry ", member.snapshot));
+      if (database->ReadOutcomes(LogIndex{member.snapshot}).ok()) {
+        return Fail(member, member.snapshot, "Sync did not delete the entry's outcomes");
+      }
       if (OneIn(4)) return;  // the snapshot is lost, so a restart needs all later outcomes
     }
     if (is_checkpoint) return KeepSnapshot(member, index, Write(member, index, *view));

@@ -20,6 +20,7 @@ enum class DatabaseBug : uint8_t {
   kDropsTerm,
   kStoresOutcomesEarly,
   kPrunesOneMore,
+  kPrunesNothing,
   kDoesNotSync,
   kRestoreKeepsLastEntry,
 };
@@ -27,7 +28,7 @@ enum class DatabaseBug : uint8_t {
 class BuggyCounter final : public DurableCounter {
  public:
   BuggyCounter(CounterDatabase& database, DatabaseBug bug)
-      : DurableCounter(database), rows_(database.rows), bug_(bug) {}
+      : DurableCounter(database), rows_(database.rows), synced_(database.synced), bug_(bug) {}
 
   absl::Status Execute(EntryId id, absl::string_view payload, OutcomeRecord& outcomes) override {
     const std::string early(outcomes.bytes());
@@ -39,9 +40,12 @@ class BuggyCounter final : public DurableCounter {
   }
 
   absl::Status Sync(LogIndex prune_through) override {
-    if (bug_ == DatabaseBug::kDoesNotSync) return absl::OkStatus();
     if (bug_ == DatabaseBug::kPrunesOneMore) prune_through = prune_through + 1;
-    return DurableCounter::Sync(prune_through);
+    if (bug_ == DatabaseBug::kPrunesNothing) prune_through = {};
+    const CounterDatabase::Rows before = synced_;
+    absl::Status status = DurableCounter::Sync(prune_through);
+    if (bug_ == DatabaseBug::kDoesNotSync) synced_ = before;
+    return status;
   }
 
   absl::Status RestoreDatabase(EntryId last, SnapshotSource& source) override {
@@ -51,6 +55,7 @@ class BuggyCounter final : public DurableCounter {
 
  private:
   CounterDatabase::Rows& rows_;
+  CounterDatabase::Rows& synced_;
   const DatabaseBug bug_;
   EntryId previous_ = rows_.last;
 };
@@ -87,7 +92,11 @@ TEST(DurableCheckerTest, FindsMissingOutcomes) {
   ExpectFinds(CounterOptions(DatabaseBug::kPrunesOneMore), "lacks that entry's outcomes");
 }
 
-TEST(DurableCheckerTest, FindsASyncThatDoesNothing) {
+TEST(DurableCheckerTest, FindsOutcomesThatGrowWithoutLimit) {
+  ExpectFinds(CounterOptions(DatabaseBug::kPrunesNothing), "Sync did not delete");
+}
+
+TEST(DurableCheckerTest, FindsASyncThatOnlyPrunes) {
   ExpectFinds(CounterOptions(DatabaseBug::kDoesNotSync), "as durable.*from the checkpoint");
 }
 
