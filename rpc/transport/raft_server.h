@@ -52,9 +52,10 @@ Options ListenOptionsOf(Result (*listen)(const Options&));
 
 class RaftServer {
  public:
-  // Listens, recovers the directory and starts the replica. The state machine must be empty. It,
-  // the planner and the listener must outlive the server. The cluster, ID and addresses of
-  // `transport` are filled in. Errors: as Transport::Listen and raft::ReplicaOnDisk::Start.
+  // Listens, recovers the directory and starts the replica. The state machine must be empty,
+  // except for its database with `config.checkpoints`. It, the planner and the listener must
+  // outlive the server. The cluster, ID and addresses of `transport` are filled in. Errors: as
+  // Transport::Listen and raft::ReplicaOnDisk::Start.
   template <class Transport = TcpTransport>
   static absl::StatusOr<std::unique_ptr<RaftServer>> Start(
       RaftServerOptions options, raft::StateMachine& state_machine,
