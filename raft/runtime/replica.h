@@ -35,7 +35,7 @@ struct ReplicaParts {
   LogStorage& storage;
   Transport& transport;
   Planner& planner;
-  StateMachine& state_machine;               // empty
+  StateMachine& state_machine;               // empty, unless it has checkpoints
   SnapshotStore* snapshots = nullptr;        // null: the log grows for ever, nobody can be added
   LeadershipListener* leadership = nullptr;  // null = nobody asks
 };

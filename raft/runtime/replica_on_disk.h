@@ -27,7 +27,7 @@ namespace blixard::raft {
 // Owned by the caller, outliving the replica.
 struct ReplicaOnDiskParts {
   Transport& transport;
-  StateMachine& state_machine;               // empty
+  StateMachine& state_machine;               // empty, unless it has checkpoints
   Planner* planner = nullptr;                // null: entries are requests as they came
   LeadershipListener* leadership = nullptr;  // null = nobody asks
 };

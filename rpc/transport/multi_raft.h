@@ -58,7 +58,7 @@ class MultiRaft {
  public:
   // Owned by the caller. They must outlive the group's removal.
   struct GroupParts {
-    raft::StateMachine& state_machine;  // empty
+    raft::StateMachine& state_machine;  // empty, unless it has checkpoints
     raft::Planner* planner = nullptr;   // null: entries are requests as they came
     raft::LeadershipListener* leadership = nullptr;
   };
