@@ -54,6 +54,7 @@ libclang-rt-19-dev       -                           sanitizer runtimes and libF
 llvm-19                  -                           symbols in sanitizer reports
 libzstd-dev              module:libzstd              compression of cold cache values
 liblz4-dev               module:liblz4               compression of hot cache values
+libsqlite3-dev           module:sqlite3              examples/sqlite_kv
 libjemalloc-dev          module:jemalloc             --config=jemalloc
 libgoogle-perftools-dev  module:libtcmalloc_minimal  --config=tcmalloc
 libtbb-dev               module:tbb                  benchmark baseline

@@ -1,0 +1,137 @@
+#include "examples/sqlite_kv/server.h"
+
+#include <cstdint>
+#include <cstdio>
+#include <optional>
+
+#include "absl/status/status.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "raft/runtime/blocking_calls.h"
+#include "raft/storage/directory_path.h"
+#include "raft/storage/posix_file.h"
+
+namespace blixard::sqlite_kv {
+namespace {
+
+constexpr absl::Duration kTimeout = absl::Seconds(5);
+
+// Without checkpoints, Raft rebuilds the state at every start. That database has another name, so
+// that one start with the wrong flag cannot delete the only copy of the state.
+absl::StatusOr<std::unique_ptr<Store>> OpenStore(const std::string& directory, bool checkpoints) {
+  if (checkpoints) return Store::Open(directory + "/map.sqlite");
+  const std::string path = directory + "/scratch.sqlite";
+  for (const char* suffix : {"-journal", "-wal", "-shm", ""}) std::remove((path + suffix).c_str());
+  return Store::Open(path);
+}
+
+std::string DescribeFailure(const absl::Status& status) {
+  return absl::StrCat(absl::IsInvalidArgument(status) ? "error: " : "retry: ", status.message());
+}
+
+std::string DescribeOutcome(const raft::SessionOutcome& outcome) {
+  switch (outcome.status) {
+    case raft::SessionStatus::kRegistered:
+      return absl::StrCat("ok ", static_cast<uint64_t>(outcome.client));
+    case raft::SessionStatus::kApplied:
+    case raft::SessionStatus::kRepeated:
+      return std::string(outcome.outcome);
+    case raft::SessionStatus::kForgotten:
+    case raft::SessionStatus::kExpired:
+      return "error: the request is too old; it may have been applied before";
+    case raft::SessionStatus::kUnknownSession:
+      return "error: unknown client; register again";
+    case raft::SessionStatus::kMalformed:
+      break;
+  }
+  if (outcome.refusal == raft::SessionRefusal::kBusy) return "retry: too many recent requests";
+  return "error: refused; the sequence number may belong to another request";
+}
+
+}  // namespace
+
+raft::ReplicaConfig DefaultConfig() {
+  raft::ReplicaConfig config;
+  config.checkpoints = true;
+  config.async_tasks = true;  // a transaction may wait for the disk, and heartbeats must not
+  config.max_request_bytes = 16 << 10;
+  config.snapshot_entries = 20'000;      // even the smallest entry adds pages to SQLite's WAL
+  config.max_retained_bytes = 64 << 20;  // must cover the writes while a new member catches up
+  return config;
+}
+
+absl::StatusOr<std::unique_ptr<Server>> Server::Start(rpc::RaftServerOptions options) {
+  if (options.directory.empty()) return absl::InvalidArgumentError("directory: required");
+  raft::PosixFileSystem files;
+  // SQLite would read a relative path that starts with "file:" as a URI.
+  const absl::StatusOr<std::string> directory = files.AbsolutePath(options.directory);
+  if (!directory.ok()) return directory.status();
+  if (absl::Status made = raft::MakeDirectories(files, *directory); !made.ok()) return made;
+  auto lock = files.LockDirectory(*directory);
+  if (!lock.ok()) return lock.status();
+  auto store = OpenStore(*directory, options.config.checkpoints);
+  if (!store.ok()) return store.status();
+
+  std::unique_ptr<Server> server(new Server(*std::move(lock), *std::move(store)));
+  options.directory = *directory + "/raft";
+  options.planner = &server->planner_;
+  auto started = rpc::RaftServer::Start(std::move(options), server->sessions_);
+  if (!started.ok()) return started.status();
+  server->raft_ = *std::move(started);
+  return server;
+}
+
+std::string Server::Handle(absl::string_view request) {
+  if (request == "register") return Propose({});
+  if (request == "leader") return absl::StrCat("ok ", static_cast<uint64_t>(replica().leader()));
+  const auto [first, rest] = SplitFirstWord(request);
+  if (first == "get") return Get(rest);
+  if (first == "add") return AddMember(rest);
+
+  const auto [second, command] = SplitFirstWord(rest);
+  uint64_t client = 0, sequence = 0;
+  if (!absl::SimpleAtoi(first, &client) || !absl::SimpleAtoi(second, &sequence) || client == 0 ||
+      sequence == 0 || sequence > raft::kMaxRequestSequence.value) {
+    return "error: want register, CLIENT SEQUENCE COMMAND, get KEY, add ID ADDRESS or leader";
+  }
+  return Propose({.id = raft::RequestId{raft::ClientId{client}, {sequence}}, .payload = command});
+}
+
+std::string Server::Propose(const raft::SessionRequest& request) {
+  std::string bytes;
+  raft::EncodeSessionRequest(request, bytes);
+  const absl::StatusOr<std::string> response = raft::ProposeAndWait(replica(), bytes, kTimeout);
+  if (!response.ok()) return DescribeFailure(response.status());
+  const absl::StatusOr<raft::SessionOutcome> outcome = raft::DecodeSessionOutcome(*response);
+  return outcome.ok() ? DescribeOutcome(*outcome) : DescribeFailure(outcome.status());
+}
+
+std::string Server::Get(absl::string_view key) {
+  if (key.empty() || key.find(' ') != key.npos) return "error: want get KEY";
+  const absl::Status readable = raft::AwaitReadable(replica(), kTimeout);
+  if (!readable.ok()) return DescribeFailure(readable);
+  const absl::StatusOr<std::optional<std::string>> value = store_->Get(key);
+  if (!value.ok()) return DescribeFailure(value.status());
+  return value->has_value() ? "ok " + **value : "not found";
+}
+
+// The member is a learner until it has caught up. Safe to retry.
+std::string Server::AddMember(absl::string_view arguments) {
+  using enum raft::MemberChangeType;
+  const auto [number, address] = SplitFirstWord(arguments);
+  uint64_t value = 0;
+  if (!absl::SimpleAtoi(number, &value) || value == 0 || address.empty()) {
+    return "error: want add ID ADDRESS";
+  }
+  const raft::ReplicaId id{value};
+  absl::Status status;
+  if (!replica().Status().node.configuration.HasVoter(id)) {  // kAddLearner would demote it
+    status =
+        ChangeMembersAndWait(replica(), {.changes = {{kAddLearner, id, std::string(address)}}});
+  }
+  if (status.ok()) status = ChangeMembersAndWait(replica(), {.changes = {{kAddVoter, id}}});
+  return status.ok() ? "ok" : DescribeFailure(status);
+}
+
+}  // namespace blixard::sqlite_kv

@@ -1,0 +1,322 @@
+#!/usr/bin/python3
+"""Runs examples/sqlite_kv as real processes: kills, new members, and directories that do not match."""
+import collections
+import contextlib
+import os
+import random
+import shutil
+import socket
+import sqlite3
+import subprocess
+import tempfile
+import threading
+import time
+import unittest
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+PROGRAM = "examples/sqlite_kv/sqlite_kv"
+# As in tests/seed.h.
+SEED = int(os.environ.get("BLIXARD_TEST_SEED") or 1)
+KILLS = 10 if os.environ.get("BLIXARD_SEARCHES") == "short" else 200
+SNAPSHOT_ENTRIES = 25
+PATIENCE_SECONDS = 120
+
+
+def wait_until(condition: Callable[[], object], what: str) -> None:
+    deadline = time.monotonic() + PATIENCE_SECONDS
+    while not condition():
+        assert time.monotonic() < deadline, f"timed out: {what}"
+        time.sleep(0.001)
+
+
+class Replica:
+    def __init__(self, directory: Path, arguments: list[str]) -> None:
+        self.directory = directory
+        self.command = [PROGRAM, "--directory", str(directory), *arguments]
+        self.lock = threading.Lock()
+        self.start()
+
+    def start(self, *flags: str) -> None:
+        with self.lock:
+            self.log: list[str] = []
+            self.step = ""  # "sync" or "install", while the log shows that it is in progress
+            self.kill_at: tuple[str, float] | None = None  # a step, and the seconds after its start
+            self.process = subprocess.Popen([*self.command, *flags], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                            stderr=subprocess.PIPE, text=True)
+        self.log_reader = threading.Thread(target=self.read_log)
+        self.log_reader.start()
+
+    def read_log(self) -> None:
+        for line in self.process.stderr:
+            self.log.append(line)
+            for step in ("sync", "install"):
+                if f"] {step} ended" in line:
+                    self.step = ""
+                elif f"] {step} started" in line:
+                    self.step = step
+                    if self.kill_at and self.kill_at[0] == step:
+                        time.sleep(self.kill_at[1])
+                        self.process.kill()
+
+    def kill(self) -> int:
+        """Returns the exit code, which is -9 unless the process had ended by itself."""
+        self.process.kill()
+        self.log_reader.join()
+        with self.lock:
+            for pipe in (self.process.stdin, self.process.stdout, self.process.stderr):
+                with contextlib.suppress(BrokenPipeError):
+                    pipe.close()
+        return self.process.wait()
+
+    def ask(self, line: str) -> str:
+        with self.lock:
+            try:
+                print(line, file=self.process.stdin, flush=True)
+                response = self.process.stdout.readline()
+            except (BrokenPipeError, ValueError):
+                response = ""
+        return response[:-1] if response.endswith("\n") else "retry: the process is dead"
+
+    def unfinished_snapshots(self) -> set[str]:
+        """Returns their kinds, by the format version in each header."""
+        kinds = set()
+        for path in self.directory.glob("raft/snapshots/*.unfinished"):
+            with contextlib.suppress(FileNotFoundError), path.open("rb") as file:
+                kinds.add({b"\1": "full", b"\2": "checkpoint"}.get(file.read(17)[16:], "empty"))
+        return kinds
+
+    def rows(self) -> list[tuple[bytes, bytes]]:
+        with contextlib.closing(sqlite3.connect(self.directory / "map.sqlite")) as database:
+            assert database.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
+            return database.execute("SELECT * FROM map ORDER BY key").fetchall()
+
+
+class ProcessesTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(dir=os.environ["TEST_TMPDIR"])))
+        with contextlib.ExitStack() as stack:
+            listeners = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(4)]
+            self.peers = [f"127.0.0.1:{listener.getsockname()[1]}" for listener in listeners]
+        self.replicas: list[Replica] = []
+        self.increments: list[int] = []  # the acknowledged values of "hits"
+
+    def start(self, peers: int, *flags: str) -> Replica:
+        number = str(len(self.replicas) + 1)
+        replica = Replica(self.directory / number, [
+            "--id", number, "--peers", *self.peers[:peers], "--snapshot-entries", str(SNAPSHOT_ENTRIES), *flags])
+        self.replicas.append(replica)
+        self.addCleanup(replica.kill)
+        return replica
+
+    def insist(self, line: str, replicas: list[Replica] | None = None) -> str:
+        deadline = time.monotonic() + PATIENCE_SECONDS
+        while time.monotonic() < deadline:
+            for replica in replicas or self.replicas:
+                response = replica.ask(line)
+                if not response.startswith("retry: "):
+                    return response
+            time.sleep(0.02)
+        self.fail(f"{line[:50]}: {response}\n" + "\n".join("".join(each.log[-20:]) for each in self.replicas))
+
+    def register(self) -> str:
+        return self.insist("register").removeprefix("ok ")
+
+    def fill(self, keys: int, value_bytes: int = 1) -> None:
+        client = self.register()
+        for key in range(1, keys + 1):
+            self.assertEqual(self.insist(f"{client} {key} put key{key} {'v' * value_bytes}"), "ok")
+
+    @contextlib.contextmanager
+    def busy(self) -> Iterator[None]:
+        """Increments one key from two clients, which also repeat requests that were acknowledged."""
+        stop = threading.Event()
+        failures = []
+
+        def increment(client: str) -> None:
+            try:
+                responses = []
+                while not stop.wait(0.004):
+                    responses.append(self.insist(f"{client} {len(responses) + 1} increment hits"))
+                    self.increments.append(int(responses[-1].removeprefix("ok ")))
+                    if len(responses) % 8 == 0:
+                        self.assertEqual(self.insist(f"{client} {len(responses) - 7} increment hits"), responses[-8])
+            except Exception as failure:
+                failures.append(failure)
+
+        clients = [threading.Thread(target=increment, args=[self.register()]) for _ in range(2)]
+        for client in clients:
+            client.start()
+        try:
+            yield
+        finally:
+            stop.set()
+            for client in clients:
+                client.join()
+            if failures:
+                raise failures[0]
+
+    def await_increments(self, count: int) -> None:
+        goal = len(self.increments) + count
+        wait_until(lambda: len(self.increments) >= goal, "increments")
+
+    def check_replicas_agree(self) -> None:
+        count = len(self.increments)
+        self.assertEqual(sorted(self.increments), list(range(1, count + 1)))
+        for replica in self.replicas:
+            self.assertEqual(self.insist("get hits", [replica]), f"ok {count}" if count else "not found")
+        for replica in self.replicas:
+            self.assertEqual(replica.kill(), -9)
+            self.assertEqual(replica.rows(), self.replicas[0].rows())
+
+    def check_refused(self, replica: Replica, message: str, *flags: str) -> None:
+        result = subprocess.run([*replica.command, *flags], input="", capture_output=True, text=True)
+        self.assertEqual(result.returncode, 1, result.stderr)
+        self.assertIn(message, result.stderr)
+
+    def kill_during(self, moment: str, victim: Replica, generator: random.Random) -> tuple[Replica, set[str]]:
+        """Returns the killed replica and what it was in the middle of, which may differ from `moment`."""
+        delay, side = generator.random(), generator.random()
+        hit = set()
+        if moment in ("transfer", "install"):
+            self.assertEqual(victim.kill(), -9, "".join(victim.log))
+            self.await_increments(5 * SNAPSHOT_ENTRIES)  # the others compact their logs
+            victim.start()
+        if moment == "any":
+            time.sleep(0.2 * delay)
+        elif moment == "transfer":
+            receiver = victim
+            wait_until(lambda: "full" in receiver.unfinished_snapshots() or receiver.step == "install"
+                       or any("install ended" in line for line in receiver.log), "a transfer")
+            time.sleep(0.02 * delay)
+            if side < 0.5:
+                others = [each for each in self.replicas if each is not receiver]
+                victim = next((each for each in others if self.leads(each)), receiver)
+            victim.process.kill()
+            if "full" in receiver.unfinished_snapshots():
+                hit.add("receiving" if victim is receiver else "sending")
+        else:
+            victim.kill_at = (moment, delay * (0.002 if moment == "sync" else 0.02))
+            wait_until(lambda: victim.process.poll() is not None, moment)
+        self.assertEqual(victim.kill(), -9, "".join(victim.log))
+        if victim.step == "sync" or "checkpoint" in victim.unfinished_snapshots():
+            hit.add("checkpoint")
+        if victim.step == "install":
+            hit.add("install")
+        return victim, hit
+
+    def leads(self, replica: Replica) -> bool:
+        return replica.ask("leader") == f"ok {self.replicas.index(replica) + 1}"
+
+    def test_increments_are_applied_once_despite_kills(self) -> None:
+        print(f"seed {SEED}", flush=True)
+        generator = random.Random(SEED)
+        for _ in range(3):
+            self.start(3, "--retained-bytes", "1")
+        self.fill(300, 16000)  # a transfer takes more than one tick
+        hits: collections.Counter[str] = collections.Counter()
+        kills = 0
+        moments = {"any": set(), "sync": {"checkpoint"}, "transfer": {"sending", "receiving"}, "install": {"install"}}
+        with self.busy():
+            # A kill can come too late on a busy machine, so the search goes on until it has hit each moment.
+            while (missed := [name for name, kinds in moments.items() if kinds and not kinds & set(hits)]) \
+                    or kills < KILLS:
+                self.assertLess(kills, KILLS + 100, f"never hit {missed}")
+                moment = generator.choice(missed or ["any", "any", "sync", *moments])
+                victim, hit = self.kill_during(moment, generator.choice(self.replicas), generator)
+                victims = self.replicas if generator.random() < 0.1 else [victim]
+                for each in victims:
+                    self.assertEqual(each.kill(), -9, "".join(each.log))
+                for each in victims:
+                    each.start()
+                hits.update(hit)
+                kills += 1
+                self.await_increments(2)
+        print(f"{kills} kills, {len(self.increments)} increments, hits: {dict(hits)}", flush=True)
+        self.check_replicas_agree()
+
+    def add_member(self, *flags: str) -> None:
+        number = len(self.replicas) + 1
+        member = self.start(number, "--join", *flags)
+        for _ in range(2):
+            self.assertEqual(self.insist(f"add {number} {self.peers[number - 1]}"), "ok")
+        self.assertEqual(self.insist("get key1", [member]), "ok v")
+        wait_until(lambda: any("install ended: OK" in line for line in member.log), "the full snapshot")
+
+    def test_member_joins_a_busy_group(self) -> None:
+        for _ in range(3):
+            self.start(3, "--retained-bytes", "4096")
+        self.fill(8 * SNAPSHOT_ENTRIES)
+        with self.busy():
+            self.await_increments(5)
+            self.add_member()
+            self.await_increments(5)
+        self.check_replicas_agree()
+
+    def test_member_joins_an_idle_group(self) -> None:
+        self.start(1, "--retained-bytes", "1")
+        self.fill(4 * SNAPSHOT_ENTRIES)
+        self.add_member()
+        self.check_replicas_agree()
+
+    def test_database_and_log_are_refused_without_each_other(self) -> None:
+        replica = self.start(1)
+        self.fill(2 * SNAPSHOT_ENTRIES)
+        wait_until(lambda: list(replica.directory.glob("raft/snapshots/*.snapshot")), "a checkpoint")
+        self.check_refused(replica, str(replica.directory))  # it is in use
+        replica.kill()
+        self.check_refused(replica, "is a checkpoint", "--no-checkpoints")
+        self.assertEqual(len(replica.rows()), 2 * SNAPSHOT_ENTRIES)
+
+        (replica.directory / "map.sqlite").rename(self.directory / "saved")
+        self.check_refused(replica, "restore the right database")
+        (self.directory / "saved").rename(replica.directory / "map.sqlite")
+        replica.start()
+        self.assertEqual(self.insist("get key50"), "ok v")
+        replica.kill()
+
+        shutil.rmtree(replica.directory / "raft")
+        for _ in range(2):
+            self.check_refused(replica, "is not in the log")
+
+    def test_state_is_rebuilt_without_checkpoints_and_kept_when_they_are_turned_on(self) -> None:
+        replica = self.start(1)
+        replica.kill()
+        replica.start("--no-checkpoints")
+        self.fill(2 * SNAPSHOT_ENTRIES)
+        client = self.register()
+        for sequence, flags in enumerate((["--no-checkpoints"], [], []), 1):
+            self.assertEqual(self.insist(f"{client} {sequence} increment hits"), f"ok {sequence}")
+            replica.kill()
+            replica.start(*flags)
+            self.assertEqual(self.insist(f"{client} {sequence} increment hits"), f"ok {sequence}")
+            self.assertEqual(self.insist("get key1"), "ok v")
+
+    def test_bad_requests_get_errors(self) -> None:
+        self.start(1)
+        client = self.register()
+        self.assertEqual(self.insist(f"{client} 1 put key text"), "ok")
+        for line in ("", "get", "get two words", "put key value", "0 1 put a b", "99 1 put a b", "add 2", "add 0 a:1",
+                     f"{client} 0 put a b", f"{client} {2**63} put a b", f"{client} 2",
+                     f"{client} 3 increment key", f"{client} 4 put key {'v' * 20000}"):
+            self.assertRegex(self.insist(line), "^error: ", line[:50])
+        self.assertEqual(self.insist("get key"), "ok text")
+
+        def is_reuse_refused() -> bool:  # from feature level 1 on, which a new group reaches soon
+            other = self.register()
+            self.insist(f"{other} 1 put a b")
+            return self.insist(f"{other} 1 put a c").startswith("error: refused")
+
+        wait_until(is_reuse_refused, "the refusal of a reused number")
+
+    def test_exit_codes(self) -> None:
+        valid = ["--directory", str(self.directory), "--peers", self.peers[0], "--id"]
+        for arguments, code in ((["--help"], 0), ([*valid, "1"], 0), ([], 2), ([*valid, "2"], 2), ([*valid, "x"], 2),
+                                ([*valid, "1", "--snapshot-entries", "0"], 2),
+                                ([*valid, "1", "--retained-bytes", "-1"], 2)):
+            self.assertEqual(subprocess.run([PROGRAM, *arguments], input=b"", capture_output=True).returncode, code,
+                             arguments)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
