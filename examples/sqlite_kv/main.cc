@@ -60,11 +60,11 @@ int Run(int argc, char** argv) {
   app.add_option("--directory", options.directory, "For the database and the log")->required();
   app.add_flag("--join", options.join, "Wait to be added to a running group");
   app.add_flag_callback(
-      "--no-checkpoints", [&] { options.config.checkpoints = false; },
+      "--no-checkpoints", [&] { TurnOffCheckpoints(options.config); },
       "Copy the map for each snapshot, and rebuild it at each start");
   const CLI::Range is_count(int64_t{0}, INT64_MAX, "NUMBER");
   app.add_option("--snapshot-entries", options.config.snapshot_entries,
-                 "Log entries between snapshots, up to 64 MiB")
+                 "Most log entries between two snapshots")
       ->capture_default_str()
       ->check(is_count);
   app.add_option("--retained-bytes", options.config.max_retained_bytes,

@@ -56,9 +56,16 @@ raft::ReplicaConfig DefaultConfig() {
   config.checkpoints = true;
   config.async_tasks = true;  // a transaction may wait for the disk, and heartbeats must not
   config.max_request_bytes = 16 << 10;
+  // Checkpoints are cheap, and a restart reads the log of the last two.
+  config.snapshot_bytes = 16 << 20;
   config.snapshot_entries = 20'000;      // even the smallest entry adds pages to SQLite's WAL
   config.max_retained_bytes = 64 << 20;  // must cover the writes while a new member catches up
   return config;
+}
+
+void TurnOffCheckpoints(raft::ReplicaConfig& config) {
+  config.checkpoints = false;
+  config.snapshot_bytes = raft::ReplicaConfig().snapshot_bytes;
 }
 
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(rpc::RaftServerOptions options) {

@@ -22,6 +22,9 @@ namespace blixard::sqlite_kv {
 // The settings that suit a Store, with checkpoints.
 raft::ReplicaConfig DefaultConfig();
 
+// Changes those settings so that every snapshot copies the map, for a comparison.
+void TurnOffCheckpoints(raft::ReplicaConfig& config);
+
 // Thread-safe. Concurrent writes share log entries, and so transactions.
 class Server {
  public:
