@@ -11,9 +11,8 @@
 namespace blixard::sqlite_kv {
 
 absl::Status FieldWriter::Write(absl::string_view field) {
-  checksum_ = raft::ExtendCrc32c(checksum_, field);
   const absl::Status status = WriteNumber(static_cast<uint32_t>(field.size()));
-  return status.ok() ? sink_.Write(field) : status;
+  return status.ok() ? WriteBytes(field) : status;
 }
 
 absl::Status FieldWriter::Finish() { return WriteNumber(checksum_); }
@@ -21,7 +20,12 @@ absl::Status FieldWriter::Finish() { return WriteNumber(checksum_); }
 absl::Status FieldWriter::WriteNumber(uint32_t number) {
   char bytes[sizeof(number)];
   memory::StoreLittleEndian(number, bytes);
-  return sink_.Write({bytes, sizeof(bytes)});
+  return WriteBytes({bytes, sizeof(bytes)});
+}
+
+absl::Status FieldWriter::WriteBytes(absl::string_view bytes) {
+  checksum_ = raft::ExtendCrc32c(checksum_, bytes);
+  return sink_.Write(bytes);
 }
 
 absl::Status FieldReader::Read(std::string& field) {
@@ -30,15 +34,14 @@ absl::Status FieldReader::Read(std::string& field) {
   // Every field has come from one log entry.
   if (length > raft::kLargestBatchBytes) return absl::DataLossError("snapshot: field too long");
   field.resize(length);
-  const absl::Status status = ReadExactly(absl::MakeSpan(field));
-  checksum_ = raft::ExtendCrc32c(checksum_, field);
-  return status;
+  return ReadExactly(absl::MakeSpan(field));
 }
 
 absl::Status FieldReader::Finish() {
+  const uint32_t computed = checksum_;
   uint32_t stored = 0;
   if (absl::Status status = ReadNumber(stored); !status.ok()) return status;
-  if (stored != checksum_) return absl::DataLossError("snapshot: wrong checksum");
+  if (stored != computed) return absl::DataLossError("snapshot: wrong checksum");
   char extra = 0;
   const absl::StatusOr<size_t> read = source_.Read({&extra, 1});
   if (!read.ok() || *read == 0) return read.status();
@@ -57,6 +60,7 @@ absl::Status FieldReader::ReadExactly(absl::Span<char> into) {
     const absl::StatusOr<size_t> read = source_.Read(into);
     if (!read.ok()) return read.status();
     if (*read == 0) return absl::DataLossError("snapshot: the stream is cut short");
+    checksum_ = raft::ExtendCrc32c(checksum_, {into.data(), *read});
     into.remove_prefix(*read);
   }
   return absl::OkStatus();

@@ -1,5 +1,5 @@
 // A snapshot's stream as a list of fields, each a little-endian 32-bit length and its bytes. A
-// CRC32C of all fields ends it.
+// CRC32C of all that ends it.
 #ifndef BLIXARD_EXAMPLES_SQLITE_KV_FIELDS_H_
 #define BLIXARD_EXAMPLES_SQLITE_KV_FIELDS_H_
 
@@ -22,6 +22,7 @@ class FieldWriter {
 
  private:
   absl::Status WriteNumber(uint32_t number);
+  absl::Status WriteBytes(absl::string_view bytes);
 
   raft::SnapshotSink& sink_;
   uint32_t checksum_ = 0;
