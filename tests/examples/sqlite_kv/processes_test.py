@@ -18,9 +18,10 @@ from pathlib import Path
 PROGRAM = "examples/sqlite_kv/sqlite_kv"
 # As in tests/seed.h.
 SEED = int(os.environ.get("BLIXARD_TEST_SEED") or 1)
-KILLS = 10 if os.environ.get("BLIXARD_SEARCHES") == "short" else 200
+KILLS = 4 if os.environ.get("BLIXARD_SEARCHES") == "short" else 200
 SNAPSHOT_ENTRIES = 25
 PATIENCE_SECONDS = 120
+MOMENTS = ("checkpoint", "sending", "receiving", "install")  # that kills must hit
 
 
 def wait_until(condition: Callable[[], object], what: str) -> None:
@@ -176,27 +177,27 @@ class ProcessesTest(unittest.TestCase):
 
     def kill_during(self, moment: str, victim: Replica, generator: random.Random) -> tuple[Replica, set[str]]:
         """Returns the killed replica and what it was in the middle of, which may differ from `moment`."""
-        delay, side = generator.random(), generator.random()
+        delay = generator.random()
         hit = set()
-        if moment in ("transfer", "install"):
+        if moment in ("sending", "receiving", "install"):
             self.assertEqual(victim.kill(), -9, "".join(victim.log))
             self.await_increments(5 * SNAPSHOT_ENTRIES)  # the others compact their logs
             victim.start()
         if moment == "any":
             time.sleep(0.2 * delay)
-        elif moment == "transfer":
+        elif moment in ("sending", "receiving"):
             receiver = victim
             wait_until(lambda: "full" in receiver.unfinished_snapshots() or receiver.step == "install"
                        or any("install ended" in line for line in receiver.log), "a transfer")
             time.sleep(0.02 * delay)
-            if side < 0.5:
+            if moment == "sending":
                 others = [each for each in self.replicas if each is not receiver]
                 victim = next((each for each in others if self.leads(each)), receiver)
             victim.process.kill()
             if "full" in receiver.unfinished_snapshots():
                 hit.add("receiving" if victim is receiver else "sending")
         else:
-            victim.kill_at = (moment, delay * (0.002 if moment == "sync" else 0.02))
+            victim.kill_at = ("sync", 0.002 * delay) if moment == "checkpoint" else ("install", 0.02 * delay)
             wait_until(lambda: victim.process.poll() is not None, moment)
         self.assertEqual(victim.kill(), -9, "".join(victim.log))
         if victim.step == "sync" or "checkpoint" in victim.unfinished_snapshots():
@@ -216,13 +217,11 @@ class ProcessesTest(unittest.TestCase):
         self.fill(300, 16000)  # a transfer takes more than one tick
         hits: collections.Counter[str] = collections.Counter()
         kills = 0
-        moments = {"any": set(), "sync": {"checkpoint"}, "transfer": {"sending", "receiving"}, "install": {"install"}}
         with self.busy():
             # A kill can come too late on a busy machine, so the search goes on until it has hit each moment.
-            while (missed := [name for name, kinds in moments.items() if kinds and not kinds & set(hits)]) \
-                    or kills < KILLS:
+            while (missed := [moment for moment in MOMENTS if not hits[moment]]) or kills < KILLS:
                 self.assertLess(kills, KILLS + 100, f"never hit {missed}")
-                moment = generator.choice(missed or ["any", "any", "sync", *moments])
+                moment = generator.choice(missed or ["any", "any", "any", *MOMENTS])
                 victim, hit = self.kill_during(moment, generator.choice(self.replicas), generator)
                 victims = self.replicas if generator.random() < 0.1 else [victim]
                 for each in victims:
