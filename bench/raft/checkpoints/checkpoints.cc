@@ -45,6 +45,7 @@ struct Side {
 
 std::string FreeAddress() {
   const int listener = socket(AF_INET, SOCK_STREAM, 0);
+  PCHECK(listener >= 0);
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -203,6 +204,7 @@ double Fill(const Side& with, const Side& without, size_t map_mib) {
     std::error_code gone;
     while (fs::file_size(NewestSnapshot(with), gone) < map_mib * kMib || gone) Process::Pause();
     leader.Ask("remove 2");
+    leader.Ask(absl::StrCat("overwrite ", map_mib));  // or the next start would restore the copy
     peak_mib = leader.PeakMib();
   }
   fs::remove_all(with.directory.string() + "-learner");
