@@ -14,6 +14,7 @@ C_RAFT = Measured("C-raft 0.15", "C-raft 0.15")
 BEST_FIT = Measured("best fit", "best fit")
 BEST_MOVE = Measured("best single move", "best single move")
 LRU = Measured("LRU with a mutex", "mutex LRU")
+COPYING = Measured("without", "no checkpoints")
 UNPOOLED = Measured("without pools", "naive, counted")
 
 CREATE = Row("Create a VM, 64 calls in flight", "CreateVm, 64 in flight", ETCD)
@@ -90,6 +91,18 @@ TABLES = {
         Row("p99 latency during a snapshot at 80 MiB/s", "p99 latency during a snapshot at 80 MiB/s"),
         Row("1,000 idle groups, CPU per process", "1000 groups: idle CPU per process"),
         Row("1,000 idle groups, memory per group", "1000 groups: resident memory per idle group"),
+    ],
+    "checkpoints": [
+        Row("Snapshot bytes per byte", "SQLite: snapshot bytes per byte", COPYING),
+        Row("Retry terms", "SQLite: snapshot bytes per byte, retry terms"),
+        Row("One-shot clients", "SQLite: snapshot bytes per byte, one-shot clients"),
+        Row("Restart CPU", "SQLite: restart CPU", COPYING),
+        Row("At 204 MiB", "SQLite: restart CPU, a tenth of the size", COPYING),
+        Row("At 204 MiB, every 64 MiB", "SQLite: restart CPU, checkpoints every 64 MiB"),
+        Row("Peak RSS", "SQLite: peak memory, restart and overwrites", COPYING),
+        Row("Catch-up: leader's RSS", "SQLite: catch-up, leader's peak memory", COPYING),
+        Row("Member's RSS", "SQLite: catch-up, new member's peak memory", COPYING),
+        Row("Write p99", "SQLite: catch-up, p99 of writes", COPYING),
     ],
     "memory": [
         POOL,

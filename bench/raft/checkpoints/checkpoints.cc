@@ -45,7 +45,7 @@ struct Side {
 
 std::string FreeAddress() {
   const int listener = socket(AF_INET, SOCK_STREAM, 0);
-  PCHECK(listener >= 0);
+  CHECK(listener >= 0) << "cannot open a socket";
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);

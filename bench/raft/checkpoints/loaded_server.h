@@ -13,7 +13,7 @@ namespace blixard::bench {
 //                    with terms; starts them anew
 //   fill MIB         writes every key of a map of that size, at full speed
 //   overwrite MIB    writes 1 MiB to random keys of a map of that size
-//   join MIB ID ADDRESS   overwrites 1 MiB/s until the member is a voter and has caught up.
+//   join MIB ID ADDRESS   overwrites 1 MiB/s until the member is a voter and has the log.
 //                    Returns the seconds, and the writes' p99 and longest latency in ms
 //   learner ID ADDRESS, remove ID   change the members
 //   progress         returns the applied index and the snapshot's index
