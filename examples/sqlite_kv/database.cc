@@ -30,7 +30,21 @@ absl::StatusOr<std::unique_ptr<Database>> Database::Open(const std::string& path
   absl::StatusOr<std::unique_ptr<Connection>> writer = Connection::Open(path);
   if (!writer.ok()) return writer.status();
   if (absl::Status entered = EnterWalMode(**writer); !entered.ok()) return entered;
-  return std::unique_ptr<Database>(new Database(path, *std::move(writer)));
+  std::unique_ptr<Database> database(new Database(path, *std::move(writer)));
+  if (absl::Status opened = database->OpenSyncer(); !opened.ok()) return opened;
+  return database;
+}
+
+absl::Status Database::OpenSyncer() {
+  absl::StatusOr<std::unique_ptr<Connection>> opened = Connection::Open(path_);
+  if (!opened.ok()) return opened.status();
+  syncer_ = *std::move(opened);
+  return syncer_->RunScript(R"(
+      PRAGMA synchronous = FULL;
+      PRAGMA journal_size_limit = 536870912;  -- a WAL that starts over is cut to 512 MiB
+      PRAGMA wal_autocheckpoint = 0;
+      PRAGMA secure_delete = OFF;
+      SELECT count FROM touches  -- opens the WAL)");
 }
 
 absl::Status Database::Write(Body body) {
@@ -43,9 +57,12 @@ absl::Status Database::Write(Body body) {
 absl::Status Database::WriteBulk(Body body) {
   const std::lock_guard sync_lock(sync_mutex_);
   const std::lock_guard lock(writer_mutex_);
+  syncer_.reset();
   writer_->RunScript("PRAGMA synchronous = FULL; PRAGMA journal_mode = DELETE").IgnoreError();
   absl::Status status = writer_->Transact([&] { return body(*writer_); });
-  status.Update(EnterWalMode(*writer_));
+  sync_status_.Update(EnterWalMode(*writer_));
+  sync_status_.Update(OpenSyncer());
+  status.Update(sync_status_);
   return status;
 }
 
@@ -57,17 +74,11 @@ absl::Status Database::Sync(Body body) {
 }
 
 absl::Status Database::CheckpointAndCommit(Body body) {
-  const absl::StatusOr<std::unique_ptr<Connection>> opened = Connection::Open(path_);
-  if (!opened.ok()) return opened.status();
-  Connection& connection = **opened;
+  Connection& connection = *syncer_;
 
   // Does most of the work while writes go on. SQLite itself syncs the main file only after it has
   // copied the whole WAL, which those writes prevent.
-  absl::Status status = connection.RunScript(R"(
-      PRAGMA synchronous = FULL;
-      PRAGMA journal_size_limit = 536870912;  -- a WAL that starts over is cut to 512 MiB
-      PRAGMA wal_autocheckpoint = 0;
-      PRAGMA wal_checkpoint(PASSIVE))");
+  absl::Status status = connection.RunScript("PRAGMA wal_checkpoint(PASSIVE)");
   if (status.ok()) status = connection.SyncFile();
   if (!status.ok()) return status;
 

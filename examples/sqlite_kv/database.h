@@ -48,11 +48,14 @@ class Database {
   Database(const std::string& path, std::unique_ptr<Connection> writer)
       : path_(path), writer_(std::move(writer)) {}
 
+  absl::Status OpenSyncer();
   absl::Status CheckpointAndCommit(Body body);
 
   const std::string path_;
   std::mutex sync_mutex_;     // taken before writer_mutex_
   absl::Status sync_status_;  // guarded by sync_mutex_
+  // Stays open, so that Sync cannot fail for lack of file descriptors.
+  std::unique_ptr<Connection> syncer_;  // guarded by sync_mutex_
   std::mutex writer_mutex_;
   const std::unique_ptr<Connection> writer_;  // guarded by writer_mutex_
 };

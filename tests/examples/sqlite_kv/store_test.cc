@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -161,6 +162,23 @@ TEST_F(SqliteStoreTest, ExecuteNeverSyncs) {
     PutPages(400);  // SQLite's own checkpoint would come after 1,000 pages
     EXPECT_THAT(synced_, IsEmpty()) << "after " << name;
   }
+}
+
+// A failed Sync stops the replica, which a burst of clients must not do.
+TEST_F(SqliteStoreTest, SyncNeedsNoFreeDescriptor) {
+  const auto sync_without_descriptors = [&] {
+    rlimit limit{};
+    getrlimit(RLIMIT_NOFILE, &limit);
+    const rlimit none = {.rlim_cur = 0, .rlim_max = limit.rlim_max};
+    setrlimit(RLIMIT_NOFILE, &none);
+    absl::Status status = store_->Sync({});
+    setrlimit(RLIMIT_NOFILE, &limit);
+    return status;
+  };
+  PutPages(3);
+  EXPECT_THAT(sync_without_descriptors(), IsOk());
+  ASSERT_THAT(Install(BytesOf(*store_->FreezeDatabase())), IsOk());
+  EXPECT_THAT(sync_without_descriptors(), IsOk());
 }
 
 // The WAL is copied up to the reader's position already, so a WAL checkpoint has nothing to do.
