@@ -39,7 +39,7 @@ std::string Refusal(const absl::Status& status) {
   return (absl::IsInvalidArgument(status) ? "error: " : "retry: ") + std::string(status.message());
 }
 
-// Like raft::ProposeAndWait, but it does not allocate. For one thread.
+// Like raft::ProposeAndWait, but a long outcome does not allocate either. For one thread.
 class Proposer final : public raft::ProposalListener {
  public:
   // The response is valid until the next call.

@@ -2,6 +2,10 @@
 //
 // None may be called from a callback of the same replica (CHECKed). In a callback of another group
 // of an rpc::MultiRaft, they fail with kFailedPrecondition where waiting could stop all groups.
+//
+// In steady state, ProposeAndWait and AwaitReadable allocate only for an error, a request above
+// 32 KiB, or an outcome that does not fit a short std::string. Once more than four threads wait at
+// a time, the process gets one more thread, which wakes them in place of the replicas.
 #ifndef BLIXARD_RAFT_RUNTIME_BLOCKING_CALLS_H_
 #define BLIXARD_RAFT_RUNTIME_BLOCKING_CALLS_H_
 

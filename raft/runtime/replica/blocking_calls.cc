@@ -1,15 +1,19 @@
 #include "raft/runtime/blocking_calls.h"
 
 #include <glog/logging.h>
+#include <pthread.h>
+#include <semaphore.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
-#include <memory>
+#include <exception>
 #include <mutex>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
@@ -19,6 +23,7 @@
 #include "raft/runtime/read_listener.h"
 #include "raft/runtime/replica/deadline.h"
 #include "raft/runtime/replica/replica_duty.h"
+#include "raft/runtime/replica/worker_pool.h"
 
 namespace blixard::raft {
 namespace {
@@ -35,17 +40,69 @@ absl::StatusOr<std::string> ResultOf(const RaftProposal& proposal, ProposalEnd e
   LOG(FATAL) << "no such end: " << static_cast<int>(end);
 }
 
-// Of the waiting caller and of the replica, which may answer when nobody waits any more.
-class Answer final : public ProposalListener, public ReadListener {
+// Wakes the callers of all replicas of the process. A wake-up costs more than an apply, so a
+// replica leaves those of many callers to one thread, which starts on first need and never ends.
+// Callers do not wake each other, because a descheduled one would hold up the rest.
+class CallerWaker {
  public:
-  static std::shared_ptr<Answer> Make() {
-    auto answer = std::make_shared<Answer>();
-    answer->of_replica_ = answer;
-    return answer;
+  static inline std::atomic<int> sleeping_callers = 0;
+
+  static void Wake(sem_t& caller) {
+    constexpr int kFewCallers = 4;  // they would only wait longer for another thread
+    const bool is_queued = sleeping_callers > kFewCallers && !is_forked_ && TryQueue(caller);
+    if (!is_queued) sem_post(&caller);
   }
 
-  // The replica did not take it, and so calls nothing.
-  void Withdraw() { of_replica_.reset(); }
+ private:
+  CallerWaker() {
+    pthread_atfork(nullptr, nullptr, [] { is_forked_ = true; });
+  }
+
+  static bool TryQueue(sem_t& caller) try {
+    static auto& waker = *new CallerWaker;
+    std::unique_lock lock(waker.mutex_);
+    waker.queued_.push_back(&caller);
+    const bool is_first = waker.queued_.size() == 1;
+    lock.unlock();
+    if (is_first) waker.job_.Wake();
+    return true;
+  } catch (const std::exception&) {  // no thread or no memory
+    return false;
+  }
+
+  void WakeQueued() {
+    std::unique_lock lock(mutex_);
+    taken_.swap(queued_);
+    lock.unlock();
+    for (sem_t* caller : taken_) sem_post(caller);
+    taken_.clear();
+  }
+
+  static inline bool is_forked_ = false;  // a child process does not have the thread
+  std::mutex mutex_;
+  std::vector<sem_t*> queued_;  // guarded by mutex_
+  std::vector<sem_t*> taken_;   // the job's
+  Job job_{nullptr, [this] { WakeQueued(); }};
+};
+
+// Shared by the waiting caller and the replica, which may respond after the caller has left.
+// Whichever is done with it last returns it to its pool.
+class Answer final : public ProposalListener, public ReadListener {
+ public:
+  Answer() { sem_init(&woken_, /*pshared=*/0, /*value=*/0); }
+  ~Answer() override { sem_destroy(&woken_); }
+
+  // Await or Release must follow.
+  static Answer& Acquire() {
+    static auto& pool = *new memory::ObjectPool<Answer>(
+        "raft_blocking_call", {.on_exhausted = memory::OnExhausted::kGrow});
+    memory::Pooled<Answer> guard = pool.Acquire();
+    Answer& answer = *guard;
+    answer.guard_ = std::move(guard);
+    answer.is_one_done_ = false;
+    return answer;
+  }
+  void Release() { const memory::Pooled<Answer> guard = std::move(guard_); }
 
   void OnProposalEnd(const RaftProposal& proposal, ProposalEnd end) override {
     Set(ResultOf(proposal, end));
@@ -59,23 +116,36 @@ class Answer final : public ProposalListener, public ReadListener {
 
   // Nothing when none came within `limit`.
   std::optional<absl::StatusOr<std::string>> Await(absl::Duration limit) {
-    std::unique_lock lock(mutex_);
-    given_.wait_until(lock, DeadlineAfter(limit), [this] { return result_.has_value(); });
-    return std::move(result_);
+    const bool was_woken = SleepFor(limit);
+    if (!is_one_done_.exchange(true)) return std::nullopt;
+    if (!was_woken) SleepFor(absl::InfiniteDuration());  // or the next call would get this wake-up
+    std::optional<absl::StatusOr<std::string>> result = std::exchange(result_, std::nullopt);
+    Release();
+    return result;
   }
 
  private:
   void Set(absl::StatusOr<std::string> result) {
-    const std::shared_ptr<Answer> self = std::move(of_replica_);
-    std::lock_guard lock(mutex_);
     result_ = std::move(result);
-    given_.notify_one();
+    if (!is_one_done_.exchange(true)) return CallerWaker::Wake(woken_);
+    result_.reset();
+    Release();
   }
 
-  std::shared_ptr<Answer> of_replica_;  // until it has answered
-  std::mutex mutex_;
-  std::condition_variable given_;
-  std::optional<absl::StatusOr<std::string>> result_;  // guarded by mutex_
+  // Returns whether a wake-up ended the sleep.
+  bool SleepFor(absl::Duration limit) {
+    const timespec end =
+        absl::ToTimespec(absl::FromChrono(DeadlineAfter(limit).time_since_epoch()));
+    ++CallerWaker::sleeping_callers;
+    const bool was_woken = TEMP_FAILURE_RETRY(sem_clockwait(&woken_, CLOCK_MONOTONIC, &end)) == 0;
+    --CallerWaker::sleeping_callers;
+    return was_woken;
+  }
+
+  memory::Pooled<Answer> guard_;
+  std::atomic<bool> is_one_done_ = false;  // the replica has responded, or the caller has left
+  std::optional<absl::StatusOr<std::string>> result_;
+  sem_t woken_{};
 };
 
 absl::Status WouldBlockAllGroups() {
@@ -95,10 +165,10 @@ absl::Status RepeatRequest(
   const auto left = [&] { return absl::FromChrono(deadline - std::chrono::steady_clock::now()); };
   absl::Status last;
   do {
-    const std::shared_ptr<Answer> answer = Answer::Make();
-    request.done = [raw = answer.get()](const absl::Status& status) { raw->OnRequestEnd(status); };
+    Answer& answer = Answer::Acquire();
+    request.done = [&answer](const absl::Status& status) { answer.OnRequestEnd(status); };
     replica.Request(request);
-    const std::optional<absl::StatusOr<std::string>> end = answer->Await(left());
+    const std::optional<absl::StatusOr<std::string>> end = answer.Await(left());
     if (!end.has_value()) break;
     last = end->status();
     if (std::optional<absl::Status> result = judge(last)) return *std::move(result);
@@ -140,14 +210,15 @@ absl::StatusOr<std::string> ProposeAndWait(Replica& replica, absl::string_view r
   if (!proposal) {
     return absl::ResourceExhaustedError("too many proposals are in flight; retry later");
   }
-  const std::shared_ptr<Answer> answer = Answer::Make();
+  proposal->ReserveRequest(request.size());
   proposal->request.assign(request.data(), request.size());
-  proposal->listener = answer.get();
+  Answer& answer = Answer::Acquire();
+  proposal->listener = &answer;
   if (absl::Status taken = replica.Propose(proposal); !taken.ok()) {
-    answer->Withdraw();
+    answer.Release();
     return taken;
   }
-  std::optional<absl::StatusOr<std::string>> outcome = answer->Await(limit);
+  std::optional<absl::StatusOr<std::string>> outcome = answer.Await(limit);
   if (outcome.has_value()) return *std::move(outcome);
   return absl::UnknownError(absl::StrCat("the proposal was not answered within ",
                                          absl::FormatDuration(limit), "; it may still be applied"));
@@ -157,12 +228,12 @@ absl::Status AwaitReadable(Replica& replica, absl::Duration limit) {
   replica.CheckMayWait("AwaitReadable");
   const ReplicaDuty::Wait wait;
   if (!wait.is_permitted()) return WouldBlockAllGroups();
-  const std::shared_ptr<Answer> answer = Answer::Make();
-  if (absl::Status taken = replica.Read({.listener = answer.get()}); !taken.ok()) {
-    answer->Withdraw();
+  Answer& answer = Answer::Acquire();
+  if (absl::Status taken = replica.Read({.listener = &answer}); !taken.ok()) {
+    answer.Release();
     return taken;
   }
-  std::optional<absl::StatusOr<std::string>> end = answer->Await(limit);
+  std::optional<absl::StatusOr<std::string>> end = answer.Await(limit);
   if (end.has_value()) return end->status();
   return absl::DeadlineExceededError(
       absl::StrCat("this replica did not catch up within ", absl::FormatDuration(limit)));

@@ -302,10 +302,9 @@ class SteadyGroup {
     for (Member& member : members_) member.echo.wasteful = true;
   }
   bool all_good() const { return answers_.good == answers_.all; }
-
- private:
   Replica& replica(uint64_t id) { return *members_[id - 1].replica; }
 
+ private:
   void LetFirstLead() {
     constexpr auto kRoundTrip = std::chrono::milliseconds(500);
     auto again = std::chrono::steady_clock::now();
