@@ -35,8 +35,14 @@ class Gate : public raft::MessageReceiver {
     const std::shared_lock lock(mutex_);
     if (receiver_ != nullptr) receiver_->Receive(std::move(message));
   }
-  void Deliver(memory::Pooled<raft::Message> message) override { Receive(std::move(message)); }
-  void CarryOut() override {}  // no thread is lent
+  void Deliver(memory::Pooled<raft::Message> message) override {
+    const std::shared_lock lock(mutex_);
+    if (receiver_ != nullptr) receiver_->Deliver(std::move(message));
+  }
+  void CarryOut() override {
+    const std::shared_lock lock(mutex_);
+    if (receiver_ != nullptr) receiver_->CarryOut();
+  }
   void ReceiveFrame(absl::string_view frame) override {
     const std::shared_lock lock(mutex_);
     if (receiver_ != nullptr) receiver_->ReceiveFrame(frame);
@@ -83,10 +89,10 @@ struct GrpcTransport::Parts {
       : links(
             options.cluster, options.self, options.addresses,
             [this](raft::ReplicaId peer) { gate.ReportUnreachable(peer); }, options.tls),
-        service(options.cluster, options.self, gate,
-                [this](raft::ReplicaId peer, absl::string_view address) {
-                  links.Learn(peer, address);
-                }) {}
+        service(
+            options.cluster, options.self, gate,
+            [this](raft::ReplicaId peer, absl::string_view address) { links.Learn(peer, address); },
+            MessageIntake::Thread::kLent) {}
 
   Gate gate;
   PeerTransport links;
@@ -124,10 +130,11 @@ GrpcTransport::~GrpcTransport() { Stop(); }
 
 void GrpcTransport::Serve(raft::MessageReceiver& receiver) { parts_->gate.Open(&receiver); }
 
-// Streams of peers do not end by themselves.
+// Streams of peers do not end by themselves. The gate closes last, so that a CarryOut follows every
+// Deliver.
 void GrpcTransport::Stop() {
-  parts_->gate.Open(nullptr);
   parts_->server->Stop(std::chrono::milliseconds(0));
+  parts_->gate.Open(nullptr);
 }
 
 void GrpcTransport::Send(const raft::Message& message) { parts_->links.Send(message); }
