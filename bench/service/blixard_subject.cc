@@ -69,6 +69,7 @@ class Blixard : public Subject {
         tls_(tls),
         vms_(entry.address, tls) {}
   UnaryLoad& load() override { return load_; }
+  UnaryLoad* reads() override { return &reads_; }
 
   absl::Status CheckRole() const override {
     const auto leader = FindLeader(*cluster_, tls_);
@@ -98,6 +99,9 @@ class Blixard : public Subject {
   CreateVmCalls vms_;
   UnaryLoad load_{
       [this](uint64_t number, UnaryLoad::Ended ended) { vms_.Start(number, std::move(ended)); }};
+  UnaryLoad reads_{[this](uint64_t number, UnaryLoad::Ended ended) {
+    vms_.StartRead(number % kNamesRead + 1, std::move(ended));
+  }};
 };
 
 class Echo : public Subject {

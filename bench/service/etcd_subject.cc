@@ -45,6 +45,7 @@ class Etcd : public Subject {
   }
 
   UnaryLoad& load() override { return load_; }
+  UnaryLoad* reads() override { return &reads_; }
 
   std::vector<pid_t> processes() const override {
     std::vector<pid_t> pids;
@@ -53,12 +54,8 @@ class Etcd : public Subject {
   }
 
  private:
-  struct Call {
-    UnaryLoad::Ended ended;
-    grpc::ClientContext context{};
-    etcdserverpb::PutRequest request{};
-    etcdserverpb::PutResponse response{};
-  };
+  using PutCall = UnaryCall<etcdserverpb::PutRequest, etcdserverpb::PutResponse>;
+  using RangeCall = UnaryCall<etcdserverpb::RangeRequest, etcdserverpb::RangeResponse>;
 
   static std::shared_ptr<grpc::Channel> Connect(const std::string& address) {
     return grpc::CreateChannel(address, grpc::InsecureChannelCredentials());
@@ -116,15 +113,22 @@ class Etcd : public Subject {
 
   void Put(uint64_t number, UnaryLoad::Ended ended) {
     constexpr size_t kValueBytes = 40;  // as many as a CreateVm without its name
-    auto* const call = new Call{.ended = std::move(ended)};
+    auto* const call = new PutCall{.ended = std::move(ended)};
     call->request.set_key(absl::StrCat("vm-", number));
     call->request.set_value(std::string(kValueBytes, 'v'));
     stub_->async()->Put(&call->context, &call->request, &call->response,
-                        [call](const grpc::Status& status) {
-                          const UnaryLoad::Ended ended = std::move(call->ended);
-                          delete call;
-                          ended(status);
-                        });
+                        [call](const grpc::Status& status) { EndCall(call, status); });
+  }
+
+  void Range(uint64_t number, UnaryLoad::Ended ended) {
+    auto* const call = new RangeCall{.ended = std::move(ended)};
+    call->request.set_key(absl::StrCat("vm-", number % kNamesRead + 1));
+    stub_->async()->Range(&call->context, &call->request, &call->response,
+                          [call](grpc::Status status) {
+                            if (status.ok() && call->response.kvs().empty())
+                              status = {grpc::NOT_FOUND, "etcd lacks " + call->request.key()};
+                            EndCall(call, status);
+                          });
   }
 
   std::vector<std::string> clients_;
@@ -132,6 +136,8 @@ class Etcd : public Subject {
   std::unique_ptr<etcdserverpb::KV::Stub> stub_;
   UnaryLoad load_{
       [this](uint64_t number, UnaryLoad::Ended ended) { Put(number, std::move(ended)); }};
+  UnaryLoad reads_{
+      [this](uint64_t number, UnaryLoad::Ended ended) { Range(number, std::move(ended)); }};
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// CreateVm beside a server that does nothing, and beside etcd's put.
+// CreateVm beside a server that does nothing, and CreateVm and GetVm beside etcd's put and range.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -28,6 +28,7 @@ namespace {
 struct Options {
   std::string directory = ".";
   std::string output = "text";
+  std::string blixardd;  // empty: the one that was built with this program
   std::string echo_address;
   int rounds = 7;
   bool quick = false;
@@ -37,7 +38,10 @@ struct Server {
   std::string name;
   std::shared_ptr<Subject> subject;
   bool is_scraped = false;
+  bool is_read = false;
   std::vector<Measured> rounds = {};
+
+  UnaryLoad& load() const { return is_read ? *subject->reads() : subject->load(); }
 
   double Median(double Measured::* figure) const {
     std::vector<double> values;
@@ -97,7 +101,7 @@ absl::Status Measure(std::vector<Server>& servers, int outstanding, int rounds) 
   constexpr std::chrono::seconds kTurn{2};
   for (Server& server : servers) {
     server.rounds.clear();
-    if (const auto warm = server.subject->load().Run(outstanding, kTurn / 2); !warm.ok()) {
+    if (const auto warm = server.load().Run(outstanding, kTurn / 2); !warm.ok()) {
       return warm.status();
     }
   }
@@ -106,7 +110,7 @@ absl::Status Measure(std::vector<Server>& servers, int outstanding, int rounds) 
       std::optional<Scraper> scraper;
       if (server.is_scraped) scraper.emplace(server.subject->metrics().front());
       const double cpu_before = CpuSecondsOfServers(*server.subject);
-      absl::StatusOr<Measured> measured = server.subject->load().Run(outstanding, kTurn);
+      absl::StatusOr<Measured> measured = server.load().Run(outstanding, kTurn);
       if (!measured.ok()) return measured.status();
       measured->server_cpu_us =
           (CpuSecondsOfServers(*server.subject) - cpu_before) * 1e6 / measured->calls;
@@ -127,18 +131,14 @@ Result Summarize(const std::string& what, const Server& server, double Measured:
           .unit = figure == &Measured::calls_per_second ? "calls/s" : "us"};
 }
 
-// `least` times better than the peer; 0: no target.
 Result Compare(const std::string& what, const Server& ours, const Server& peer,
-               double Measured::* figure, double least) {
+               double Measured::* figure) {
   Result result = Summarize(what, ours, figure);
   const double peer_value = peer.Median(figure);
   const bool is_rate = figure == &Measured::calls_per_second;
   result.peer = peer.name;
   result.peer_value = peer_value;
   result.ratio = is_rate ? result.value / peer_value : peer_value / result.value;
-  if (least == 0) return result;
-  result.target = fmt::format(">= {:g} times", least);
-  result.reached = result.ratio >= least;
   return result;
 }
 
@@ -147,6 +147,7 @@ class ServiceBenchmark {
  public:
   ServiceBenchmark(const Options& options, std::filesystem::path program)
       : program_(std::move(program)),
+        blixardd_(options.blixardd.empty() ? PathOf("rpc/daemon/blixardd") : options.blixardd),
         data_(options.directory + "/service_benchmark"),
         rounds_(options.quick ? 3 : options.rounds) {
     std::filesystem::create_directories(data_);
@@ -164,6 +165,7 @@ class ServiceBenchmark {
  private:
   enum Position : size_t { kLeader, kScraped, kEcho, kFollower, kEtcd };  // in StartServers' result
   static constexpr auto kRate = &Measured::calls_per_second;
+  static constexpr const char* kCpuSuffix = ", replicas' CPU per call";
 
   std::string PathOf(const char* target) const { return program_.parent_path() / "../.." / target; }
 
@@ -192,24 +194,52 @@ class ServiceBenchmark {
   absl::Status MeasurePlaintext() {
     absl::StatusOr<std::vector<Server>> servers = StartServers();
     if (!servers.ok()) return servers.status();
-    std::vector<Server> lone = {(*servers)[kLeader], (*servers)[kEcho], (*servers)[kFollower]};
+    absl::Status status = MeasureLoneWrites(*servers);
+    if (status.ok()) status = MeasureConcurrentWrites(*servers);
+    if (status.ok()) status = MeasureReads(*servers);
+    return status;
+  }
+
+  absl::Status MeasureLoneWrites(const std::vector<Server>& servers) {
+    std::vector<Server> lone = {servers[kLeader], servers[kEcho], servers[kFollower]};
+    if (servers.size() > kEtcd) lone.push_back(servers[kEtcd]);
     if (absl::Status status = Measure(lone, 1, rounds_); !status.ok()) return status;
-    results_.push_back(Compare("CreateVm, 1 in flight", lone[0], lone[1], kRate, 0));
-    results_.push_back(
-        Compare("CreateVm, 1 in flight, through a follower", lone[2], lone[0], kRate, 0));
+    const std::string what = "CreateVm, 1 in flight";
+    results_.push_back(Compare(what, lone[0], lone[1], kRate));
+    CompareCosts(what + ", through a follower", lone[2], lone[0]);
+    servers.size() > kEtcd ? CompareCosts(what, lone[0], lone.back()) : AddCpuTime(what, lone[0]);
+    return absl::OkStatus();
+  }
+
+  absl::Status MeasureConcurrentWrites(std::vector<Server>& servers) {
     for (const int outstanding : {64, 512}) {
-      if (absl::Status status = Measure(*servers, outstanding, rounds_); !status.ok())
-        return status;
+      if (absl::Status status = Measure(servers, outstanding, rounds_); !status.ok()) return status;
       const std::string what = fmt::format("CreateVm, {} in flight", outstanding);
-      const Server& ours = (*servers)[kLeader];
-      results_.push_back(Compare(what + ", scraped every second, p99", (*servers)[kScraped], ours,
-                                 &Measured::p99_us, 0.95));
-      results_.push_back(
-          Compare(what, ours, (*servers)[kEcho], kRate, outstanding == 64 ? 0.6 : 0.7));
-      CompareCosts(what + ", through a follower", (*servers)[kFollower], ours, 0.85);
-      if (servers->size() <= kEtcd) continue;
-      CompareCosts(what, ours, (*servers)[kEtcd], outstanding == 64 ? 3 : 2.8);
-      results_.push_back(Compare(what + ", p99", ours, (*servers)[kEtcd], &Measured::p99_us, 1));
+      const Server& ours = servers[kLeader];
+      results_.push_back(Compare(what + ", scraped every second, p99", servers[kScraped], ours,
+                                 &Measured::p99_us));
+      results_.push_back(Compare(what, ours, servers[kEcho], kRate));
+      CompareCosts(what + ", through a follower", servers[kFollower], ours);
+      if (servers.size() <= kEtcd) {
+        AddCpuTime(what, ours);
+        continue;
+      }
+      CompareCosts(what, ours, servers[kEtcd]);
+      results_.push_back(Compare(what + ", p99", ours, servers[kEtcd], &Measured::p99_us));
+    }
+    return absl::OkStatus();
+  }
+
+  // Reads what the writes stored. On both sides, the leader confirms each read with a quorum.
+  absl::Status MeasureReads(const std::vector<Server>& servers) {
+    std::vector<Server> readers = {
+        {.name = "blixardd", .subject = servers[kLeader].subject, .is_read = true}};
+    if (servers.size() > kEtcd)
+      readers.push_back({.name = "etcd range", .subject = servers[kEtcd].subject, .is_read = true});
+    for (const int outstanding : {1, 64}) {
+      if (absl::Status status = Measure(readers, outstanding, rounds_); !status.ok()) return status;
+      const std::string what = fmt::format("GetVm, {} in flight", outstanding);
+      readers.size() > 1 ? CompareCosts(what, readers[0], readers[1]) : AddCosts(what, readers[0]);
     }
     return absl::OkStatus();
   }
@@ -224,10 +254,7 @@ class ServiceBenchmark {
     std::vector<Server> servers = {{"blixardd", *std::move(ours)}};
     for (const int outstanding : {64, 512}) {
       if (absl::Status status = Measure(servers, outstanding, rounds_); !status.ok()) return status;
-      const std::string what = fmt::format("CreateVm, {} in flight, mutual TLS", outstanding);
-      results_.push_back(Summarize(what, servers[0], kRate));
-      results_.push_back(
-          Summarize(what + ", replicas' CPU per call", servers[0], &Measured::server_cpu_us));
+      AddCosts(fmt::format("CreateVm, {} in flight, mutual TLS", outstanding), servers[0]);
     }
     return absl::OkStatus();
   }
@@ -259,15 +286,22 @@ class ServiceBenchmark {
     return absl::OkStatus();
   }
 
-  // Adds the rate, with the target `least` as in Compare, and the CPU time.
-  void CompareCosts(const std::string& what, const Server& ours, const Server& peer, double least) {
-    results_.push_back(Compare(what, ours, peer, kRate, least));
-    results_.push_back(
-        Compare(what + ", replicas' CPU per call", ours, peer, &Measured::server_cpu_us, 0));
+  void AddCpuTime(const std::string& what, const Server& ours) {
+    results_.push_back(Summarize(what + kCpuSuffix, ours, &Measured::server_cpu_us));
+  }
+
+  // Both add the rate and the CPU time.
+  void AddCosts(const std::string& what, const Server& ours) {
+    results_.push_back(Summarize(what, ours, kRate));
+    AddCpuTime(what, ours);
+  }
+  void CompareCosts(const std::string& what, const Server& ours, const Server& peer) {
+    results_.push_back(Compare(what, ours, peer, kRate));
+    results_.push_back(Compare(what + kCpuSuffix, ours, peer, &Measured::server_cpu_us));
   }
 
   const std::filesystem::path program_;
-  const std::string blixardd_ = PathOf("rpc/daemon/blixardd");
+  const std::string blixardd_;
   const std::string data_;
   const int rounds_;
   std::vector<Result> results_;
@@ -288,11 +322,13 @@ int Run(const Options& options, const std::filesystem::path& program) {
 
 int main(int argc, char** argv) {
   blixard::bench::Options options;
-  CLI::App app("Measures calls of CreateVm beside a bare gRPC server and, if installed, etcd.");
+  CLI::App app("Measures CreateVm and GetVm beside a bare gRPC server and, if installed, etcd.");
   app.footer(
       "Example: service_benchmark --directory=/var/tmp --output=json\n"
       "Exit codes: 0 measured, targets reached or not; 1 something failed; 2 wrong usage.");
   app.add_option("--directory", options.directory, "where the logs go: a disk, not tmpfs");
+  app.add_option("--blixardd", options.blixardd, "another build to time, e.g. a released one")
+      ->check(CLI::ExistingFile);
   app.add_option("--output", options.output, "text or json")
       ->check(CLI::IsMember({"text", "json"}));
   app.add_option("--rounds", options.rounds, "of two seconds for each server; medians count")

@@ -5,6 +5,7 @@
 
 #include <sys/types.h>
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -16,10 +17,14 @@
 
 namespace blixard::bench {
 
+inline constexpr uint64_t kNamesRead = 1000;
+
 class Subject {
  public:
   virtual ~Subject() = default;  // ends its processes
   virtual UnaryLoad& load() = 0;
+  // Linearizable reads of the first kNamesRead names that `load` wrote. Null if it has no state.
+  virtual UnaryLoad* reads() { return nullptr; }
   virtual std::vector<pid_t> processes() const = 0;
   // The host:port of each process's metrics, starting with the one that receives the calls.
   virtual std::vector<std::string> metrics() const { return {}; }
@@ -29,7 +34,7 @@ class Subject {
 
 enum class Entry { kLeader, kFollower };  // the replica that receives the calls
 
-// CreateVm on three replicas of `program`, blixardd, which keep their logs in `directory`.
+// CreateVm and GetVm on three replicas of `program`, blixardd, with their logs in `directory`.
 absl::StatusOr<std::unique_ptr<Subject>> StartBlixard(const std::string& program,
                                                       const std::string& directory, Entry entry,
                                                       const Credentials& credentials = {});
@@ -39,7 +44,8 @@ absl::StatusOr<std::unique_ptr<Subject>> StartEcho(const std::string& program,
                                                    const std::string& directory);
 void ServeEcho(const std::string& address);  // until the process is ended
 
-// Put on three members of etcd, with a value as long as a CreateVm. kNotFound: it is not installed.
+// Put and Range on three members of etcd, with a value as long as a CreateVm. kNotFound: it is not
+// installed.
 absl::StatusOr<std::unique_ptr<Subject>> StartEtcd(const std::string& directory);
 
 }  // namespace blixard::bench

@@ -2,6 +2,7 @@
 #ifndef BLIXARD_BENCH_SERVICE_UNARY_LOAD_H_
 #define BLIXARD_BENCH_SERVICE_UNARY_LOAD_H_
 
+#include <grpcpp/client_context.h>
 #include <grpcpp/support/status.h>
 
 #include <chrono>
@@ -50,6 +51,22 @@ class UnaryLoad {
   std::vector<double> latencies_us_;
   grpc::Status failure_;
 };
+
+// What gRPC's callback client needs until a call has ended. Made with new, and deleted by EndCall.
+template <class Request, class Response>
+struct UnaryCall {
+  UnaryLoad::Ended ended;
+  grpc::ClientContext context{};
+  Request request{};
+  Response response{};
+};
+
+template <class Request, class Response>
+void EndCall(UnaryCall<Request, Response>* call, const grpc::Status& status) {
+  const UnaryLoad::Ended ended = std::move(call->ended);
+  delete call;
+  ended(status);
+}
 
 }  // namespace blixard::bench
 

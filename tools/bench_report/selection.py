@@ -4,6 +4,8 @@ A row gets a baseline only if that is another project's program, a published res
 alternative. Keep the rows that Blixard loses. The versions in the labels are those of Debian 12, except Kubernetes'.
 """
 
+from dataclasses import replace
+
 from .charts import Chart
 from .results import Run, find, find_suffixes
 from .tables import Bound, Measured, Published, Row
@@ -33,16 +35,22 @@ ALLOCATIONS = [
     Row("Serialize 100 log entries", "serialization of a batch of 100 entries", UNPOOLED),
 ]
 
+
+def with_cpu(row: Row) -> Row:
+    return replace(row, cpu_subject=f"{row.subject}, replicas' CPU per call")
+
+
 # By the name in a page's <!-- bench:NAME -->.
 TABLES = {
     "headlines": [*ALLOCATIONS, POOL, *COMMITS, PLACE, SLOWEST, HUAWEI, CREATE],
     "service": [
-        Row("Create a VM, 1 call in flight", "CreateVm, 1 in flight"),
-        CREATE,
+        with_cpu(Row("Create a VM, 1 call in flight", "CreateVm, 1 in flight", ETCD, is_new=True)),
+        with_cpu(CREATE),
         Row("Their p99 latency", "CreateVm, 64 in flight, p99", ETCD),
-        Row("Their CPU time per call", "CreateVm, 64 in flight, replicas' CPU per call", ETCD),
-        Row("64 in flight, through a follower", "CreateVm, 64 in flight, through a follower"),
-        Row("64 in flight, with mutual TLS", "CreateVm, 64 in flight, mutual TLS"),
+        with_cpu(Row("Through a follower", "CreateVm, 64 in flight, through a follower")),
+        with_cpu(Row("With mutual TLS", "CreateVm, 64 in flight, mutual TLS")),
+        with_cpu(Row("Linearizable read, 64 in flight", "GetVm, 64 in flight", Measured(ETCD.label, "etcd range"),
+                     is_new=True)),
         Row("`PlaceVms`, batches of 1,000", "PlaceVms, batches of 1000"),
         Row("Create and delete, 100,000 nodes", "create + delete, five dashboards open, 100,000 nodes"),
     ],

@@ -1,7 +1,8 @@
 """Renders chosen results as Markdown tables."""
 
 import textwrap
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, replace
 
 from .results import Result, Run, find, find_suffixes
 from .units import quantity, scale_for
@@ -35,6 +36,8 @@ class Row:
     label: str
     subject: str
     baseline: Measured | Published | Bound | None = None
+    cpu_subject: str | None = None  # of the CPU time per call, which is shown beside this row if it was measured
+    is_new: bool = False  # the stored results may lack this row or its baseline until the next run
 
     def find(self, runs: list[Run]) -> tuple[Run, Result]:
         return find(runs, self.subject, self.baseline.peer if isinstance(self.baseline, Measured) else None)
@@ -63,6 +66,27 @@ def cells(row: Row, runs: list[Run]) -> list[str]:
                    "" if ratio is None else f"{ratio:.{2 if ratio < 10 else 0}f}"]
 
 
+def cpu_cell(row: Row, runs: list[Run]) -> str:
+    if row.cpu_subject is None:
+        return ""
+    try:
+        _, result = replace(row, subject=row.cpu_subject).find(runs)
+    except ValueError:
+        return ""
+    ours, theirs = quantity(result["value"], result["unit"]), result["peer_value"]
+    return ours if row.baseline is None or theirs is None else f"{ours} vs. {quantity(theirs, result['unit'])}"
+
+
+def measured_part(row: Row, runs: list[Run]) -> Row | None:
+    if not row.is_new:
+        return row
+    for part in (row, replace(row, baseline=None)):
+        with suppress(ValueError):
+            part.find(runs)
+            return part
+    return None
+
+
 def provenance(rows: list[Row], runs: list[Run]) -> str:
     commits_by_machine: dict[str, list[str]] = {}
     for run, _ in (row.find(runs) for row in rows):
@@ -74,8 +98,9 @@ def provenance(rows: list[Row], runs: list[Run]) -> str:
 
 def table(rows: list[Row], runs: list[Run]) -> str:
     """Omits empty columns, and ends with the commits and machines of the rows."""
-    header = ["Benchmark", "Result", "Range", "Baseline", "Ratio"]
-    body = [cells(row, runs) for row in rows]
+    header = ["Benchmark", "Result", "Range", "Baseline", "Ratio", "Servers' CPU per call"]
+    rows = [part for row in rows if (part := measured_part(row, runs))]
+    body = [[*cells(row, runs), cpu_cell(row, runs)] for row in rows]
     used = [i for i in range(len(header)) if any(line[i] for line in body)]
     lines = ["| " + " | ".join(line[i] for i in used) + " |" for line in [header, *body]]
     lines.insert(1, "|---" * len(used) + "|")
