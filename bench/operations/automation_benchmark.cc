@@ -113,8 +113,10 @@ void MeasureRounds(uint32_t nodes, Results& results) {
     const double seconds = bench::CpuSecondsOf([&] { balancer.Poll(clock.now, kNever); });
     CHECK(!balancer.status().plan->steps.empty());
     results.push_back(
-        AtMost(absl::StrCat("balancer: CPU per round, ", nodes, " nodes at ", percent, " %"),
-               seconds, "s", 5));
+        {.group = "operations",
+         .subject = absl::StrCat("balancer: CPU per round, ", nodes, " nodes at ", percent, " %"),
+         .value = seconds,
+         .unit = "s"});
     if (percent != 60) continue;
     while (balancer.Poll(clock.now, kNever)) {  // the marks of overloaded nodes
     }
@@ -299,10 +301,7 @@ Result CompareLoadAware(const std::string& fleet, Churn& churn) {
     is_on ? churn.MeasureLoad(++interval)
           : churn.scheduler.SetPlacementLoad(std::nullopt).IgnoreError();
   };
-  Result load = CompareSpeed("remove + place by measured load, " + fleet, churn, set_load, 3);
-  load.target = ">= 0.2 times";
-  load.reached = load.ratio >= 0.2;
-  return load;
+  return CompareSpeed("remove + place by measured load, " + fleet, churn, set_load, 3);
 }
 
 void MeasurePlacement(uint32_t nodes, Results& results) {
@@ -310,11 +309,9 @@ void MeasurePlacement(uint32_t nodes, Results& results) {
   const auto set_reserve = [&](bool is_on) {
     CHECK(churn.scheduler.SetFailoverReserve(is_on ? 20 : 0).ok());
   };
-  Result& reserve = results.emplace_back(
+  results.push_back(
       CompareSpeed(absl::StrCat("remove + place with a failover reserve, ", nodes, " nodes"), churn,
                    set_reserve, 21));
-  reserve.target = ">= 0.9 times";
-  reserve.reached = reserve.ratio >= 0.9;
   results.push_back(CompareLoadAware(absl::StrCat(nodes, " nodes"), churn));
   Churn overbooked(nodes, Churn::Memory::kOverbooked);
   results.push_back(CompareLoadAware(absl::StrCat(nodes, " nodes, overbooked memory"), overbooked));

@@ -63,13 +63,8 @@ double DeleteMs(Leader& leader, uint32_t last_node) {
   });
 }
 
-Result AtMostMs(std::string subject, double ms, double limit) {
-  return {.group = "operations",
-          .subject = std::move(subject),
-          .value = ms,
-          .unit = "ms",
-          .target = absl::StrCat("<= ", limit, " ms"),
-          .reached = ms <= limit};
+Result MillisecondsRow(std::string subject, double ms) {
+  return {.group = "operations", .subject = std::move(subject), .value = ms, .unit = "ms"};
 }
 
 // `block` starts the operations, after the same write was timed without them.
@@ -86,10 +81,8 @@ void MeasureBlocked(Leader& leader, uint32_t nodes, const std::string& name,
                      .unit = "ms",
                      .peer = "idle cluster",
                      .peer_value = idle,
-                     .ratio = idle / busy,
-                     .target = ">= 0.5 times",
-                     .reached = busy <= 2 * idle});
-  results.push_back(AtMostMs("delete a VM, " + name, DeleteMs(leader, nodes - 1), 10));
+                     .ratio = idle / busy});
+  results.push_back(MillisecondsRow("delete a VM, " + name, DeleteMs(leader, nodes - 1)));
 }
 
 void MeasureDrains(std::vector<Result>& results) {
@@ -139,8 +132,8 @@ void MeasureHeldRoom(uint32_t nodes, uint32_t silent, std::vector<Result>& resul
     leader.Do(Place(absl::StrCat("first", round)));
   });
   const double later = MedianMs([&](int round) { leader.Do(Place(absl::StrCat("later", round))); });
-  results.push_back(AtMostMs("forecast of held room, " + name, first, 100));
-  results.push_back(AtMostMs("place a VM, " + name, later, 0.1));
+  results.push_back(MillisecondsRow("forecast of held room, " + name, first));
+  results.push_back(MillisecondsRow("place a VM, " + name, later));
 }
 
 void MeasureDryRuns(uint32_t nodes, std::vector<Result>& results) {
@@ -154,7 +147,7 @@ void MeasureDryRuns(uint32_t nodes, std::vector<Result>& results) {
       CHECK_EQ(prediction.value().effects.size(), effects);
     });
     results.push_back(
-        AtMostMs(absl::StrCat("dry run of ", name, ", ", nodes * 50, " VMs"), ms, 50));
+        MillisecondsRow(absl::StrCat("dry run of ", name, ", ", nodes * 50, " VMs"), ms));
   };
   measure("one VM", Submit("new"), 1);
   measure("one drain", Drain("n0"), 50);

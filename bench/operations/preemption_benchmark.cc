@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <numeric>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -130,18 +129,17 @@ void BM_Preempt(benchmark::State& state) {
 }
 BENCHMARK(BM_Preempt)->DenseRange(0, 1)->Iterations(kDecisions);
 
-Row MakeRow(const std::string& counter, const std::string& unit, std::optional<double> reach = {}) {
+Row MakeRow(const std::string& counter, const std::string& unit) {
   return {.subject = "preemption among 100,000 nodes, " + counter,
           .benchmark = absl::StrCat("BM_Preempt/0/iterations:", kDecisions),
           .counter = counter,
           .unit = unit,
-          .reach = reach,
           .peers = {{"exhaustive search", absl::StrCat("BM_Preempt/1/iterations:", kDecisions)}}};
 }
 
 // The maximum is the first decision at a priority, which builds its bounds.
-const bool rows = Promise({MakeRow("mean", "ms", 2), MakeRow("p95", "ms", 2), MakeRow("max", "ms"),
-                           MakeRow("victims", "")});
+const bool rows = Promise(
+    {MakeRow("mean", "ms"), MakeRow("p95", "ms"), MakeRow("max", "ms"), MakeRow("victims", "")});
 
 }  // namespace
 

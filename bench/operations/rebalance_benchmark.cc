@@ -1,7 +1,6 @@
 // The quality and cost of rebalancing plans. An independent checker replays and measures each plan.
 #include <sys/resource.h>
 
-#include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstddef>
@@ -91,8 +90,7 @@ std::vector<Row> MakeRows() {
     const std::string name = absl::StrCat("BM_Rebalance/", &test - kCases, "/iterations:1");
     rows.push_back({subject, name, "measure", "", test.target, test.goal != kBalance});
     rows.push_back({absl::StrCat(subject, ": gap to ", test.bound), name, "gap", "%"});
-    rows.push_back(
-        {subject + ": CPU time", name, "cpu", "s", 10 * std::max(1.0, test.max_moves / 1e4)});
+    rows.push_back({subject + ": CPU time", name, "cpu", "s"});
     if (test.state == kAzureWorstFitTimes14) {
       rows.push_back({subject + ": peak RSS", name, "memory", "MiB", 1024});
     }

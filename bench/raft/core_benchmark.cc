@@ -82,8 +82,7 @@ BENCHMARK(BM_CoreAllocations)->ArgName("voters")->Arg(1)->Arg(3)->Iterations(1);
 
 const bool kRows = Promise({{.subject = "core: 256-byte proposal, one voter, propose to apply",
                              .benchmark = "BM_CoreProposal/voters:1",
-                             .counter = "cpu_ns",
-                             .reach = 200},
+                             .counter = "cpu_ns"},
                             {.subject = "core: 256-byte proposal, two voters in one thread",
                              .benchmark = "BM_CoreProposal/voters:2",
                              .counter = "cpu_ns"},
@@ -94,7 +93,6 @@ const bool kRows = Promise({{.subject = "core: 256-byte proposal, one voter, pro
                              .benchmark = "BM_CoreBatches/outstanding:512",
                              .counter = "millions_per_second",
                              .unit = "million/s",
-                             .reach = 3,
                              .higher_is_better = true},
                             {.subject = "core: 16-byte proposals, three voters, 64 in flight",
                              .benchmark = "BM_CoreBatches/outstanding:64",

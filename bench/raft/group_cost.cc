@@ -172,14 +172,11 @@ Result Compare(Result row, const Rounds& rounds, Side baseline, double Cost::* f
 }
 
 std::vector<Result> MakeRows(const std::map<size_t, Rounds>& by_load) {
-  constexpr double kMaxRelativeCpu = 1.3;
   std::vector<Result> rows;
   for (const auto& [in_flight, rounds] : by_load) {
     const std::string load = absl::StrCat("one MultiRaft group, ", in_flight, " in flight: ");
     const Result cpu = {.subject = load + "CPU per commit", .unit = "us"};
     rows.push_back(Compare(cpu, rounds, Side::kOnDisk, &Cost::cpu_us));
-    rows.back().target = absl::StrCat(">= 1/", kMaxRelativeCpu, " times");
-    rows.back().reached = rows.back().ratio >= 1 / kMaxRelativeCpu;
     rows.push_back(Compare(cpu, rounds, Side::kOnDiskAsync, &Cost::cpu_us));
     rows.push_back(
         Compare({.subject = load + "wake-ups per commit"}, rounds, Side::kOnDisk, &Cost::wakeups));

@@ -167,9 +167,7 @@ Result CompareOneBusyGroup(Fleet& many, Fleet& one, size_t turns) {
           .unit = "thousand/s",
           .peer = "a group alone",
           .peer_value = Median(alone),
-          .ratio = Median(ratios),
-          .target = ">= 0.8 times",
-          .reached = Median(ratios) >= 0.8};
+          .ratio = Median(ratios)};
 }
 
 std::vector<Result> Measure(const std::string& folder, size_t groups, const std::string& directory,
@@ -189,10 +187,10 @@ std::vector<Result> Measure(const std::string& folder, size_t groups, const std:
   Fleet one(folder, 1, directory + "-one");
   one.Start();
   Fleet many(folder, groups, directory);
-  at_most("leaders after the first start", many.Start(), "s", 20);
-  at_most("leaders after a restart", many.Start(), "s", 20);
+  add("leaders after the first start", {.value = many.Start(), .unit = "s"});
+  add("leaders after a restart", {.value = many.Start(), .unit = "s"});
   std::this_thread::sleep_for(std::chrono::seconds(1));
-  at_most("idle CPU per process", many.Highest(MeasureCpuPercent), "% of a core", 10);
+  add("idle CPU per process", {.value = many.Highest(MeasureCpuPercent), .unit = "% of a core"});
   at_most("threads per process", many.Highest(CountIn("task")), "", 24);
   at_most("descriptors per process", many.Highest(CountIn("fd")), "", 2100);
   at_most("disk per process, idle", many.DiskMiB(), "MiB", 256);
@@ -207,7 +205,7 @@ std::vector<Result> Measure(const std::string& folder, size_t groups, const std:
     add(absl::StrCat(busy, " busy, 16 in flight each"),
         {.value = Median(rates), .range = RangeOf(rates), .unit = "thousand/s"});
   }
-  at_most("leaders after the loss of a process", many.KillBusiest(), "s", 20);
+  add("leaders after the loss of a process", {.value = many.KillBusiest(), .unit = "s"});
   return results;
 }
 

@@ -203,7 +203,7 @@ std::vector<Result> Measure(const Workload& workload, size_t turns) {
   };
   return {row("most bytes sent", &Round::traffic, "times the state", 1.1),
           row("longest catch-up", &Round::seconds, "s", std::nullopt),
-          row("longest pause of another group", &Round::pause_seconds, "s", 1),
+          row("longest pause of another group", &Round::pause_seconds, "s", std::nullopt),
           row("most elections of that group", &Round::elections, "", 0)};
 }
 

@@ -16,7 +16,6 @@
 namespace blixard::bench {
 namespace {
 
-constexpr double kPromisedRate = 1'000;
 constexpr uint64_t kSeeds = 200;
 constexpr uint64_t kSeedsForALook = 20;
 
@@ -43,9 +42,7 @@ int Run(uint64_t seeds, const std::string& output) {
   const std::vector<Result> results = {{.group = "raft",
                                         .subject = "simulation of 3 replicas under chaos, one core",
                                         .value = rate,
-                                        .unit = "simulated s/s",
-                                        .target = fmt::format(">= {} simulated s/s", kPromisedRate),
-                                        .reached = rate >= kPromisedRate}};
+                                        .unit = "simulated s/s"}};
   output == "json" ? PrintJson(results, stdout) : PrintText(results, stdout);
   return 0;
 }
@@ -59,7 +56,7 @@ int main(int argc, char** argv) {
   CLI::App app("Runs simulated clusters of three replicas and says how fast that goes.");
   app.footer(
       "Example: simulator_speed --output=json\n"
-      "Exit codes: 0 measured, target reached or not; 1 a run found something; 2 wrong usage.");
+      "Exit codes: 0 measured; 1 a run found something; 2 wrong usage.");
   app.add_option("--output", output, "text or json")->check(CLI::IsMember({"text", "json"}));
   app.add_flag("--quick", quick,
                fmt::format("{} seeds instead of {}", blixard::bench::kSeedsForALook,

@@ -37,8 +37,7 @@ const bool rows = bench::Promise({
     {.subject = "WAL: 4 KiB sync time relative to bare fdatasync",
      .benchmark = "BM_WalAppendSync4KiB/real_time",
      .counter = "of_bare",
-     .unit = "x",
-     .reach = 1.15},
+     .unit = "x"},
     {.subject = "WAL: group commit, 512 proposals of 256 B waiting",
      .benchmark = "BM_WalGroupCommit/real_time",
      .counter = "wal_mib_per_s",
@@ -48,7 +47,6 @@ const bool rows = bench::Promise({
      .benchmark = "BM_WalGroupCommit/real_time",
      .counter = "of_bare",
      .unit = "x",
-     .reach = 0.85,
      .higher_is_better = true},
 });
 

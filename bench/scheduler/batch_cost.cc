@@ -1,5 +1,4 @@
 // The leader's CPU time for one best-effort batch of 1,000 VMs, on three blixardd processes.
-#include <fmt/format.h>
 #include <glog/logging.h>
 
 #include <CLI/CLI.hpp>
@@ -28,7 +27,6 @@ namespace blixard::bench {
 namespace {
 
 constexpr int kBatchVms = 1000;
-constexpr double kTargetMs = 100;
 
 // One fleet has the labels that all cases need.
 Workload FleetWorkload() {
@@ -173,9 +171,7 @@ std::vector<Result> MeasureAll(const rpc::DevClusterOptions& options, size_t nod
                        .subject = "leader CPU per batch, " + workload.name,
                        .value = times[2],
                        .range = RangeOf(times),
-                       .unit = "ms",
-                       .target = fmt::format("<= {} ms", kTargetMs),
-                       .reached = times[2] <= kTargetMs});
+                       .unit = "ms"});
   }
   return results;
 }

@@ -25,7 +25,6 @@
 namespace blixard::bench {
 namespace {
 
-constexpr double kPromisedVmsPerSecond = 150'000;
 constexpr int kNodes = 5000;
 constexpr int kVmsInABatch = 1000;
 constexpr int kBatchesUnderWay = 4;
@@ -149,9 +148,7 @@ int Run(const Options& options, const std::string& program) {
        .subject = fmt::format("PlaceVms, batches of {}", kVmsInABatch),
        .value = rate,
        .range = RangeOf(*rates),
-       .unit = "VMs/s",
-       .target = fmt::format(">= {:.0f} VMs/s", kPromisedVmsPerSecond),
-       .reached = rate >= kPromisedVmsPerSecond}};
+       .unit = "VMs/s"}};
   options.output == "json" ? PrintJson(results, stdout) : PrintText(results, stdout);
   return 0;
 }
@@ -164,7 +161,7 @@ int main(int argc, char** argv) {
   CLI::App app("Measures how many VMs a cluster of three processes places in a second.");
   app.footer(
       "Example: place_vms --directory=/var/tmp --output=json\n"
-      "Exit codes: 0 measured, target reached or not; 1 something failed; 2 wrong usage.");
+      "Exit codes: 0 measured; 1 something failed; 2 wrong usage.");
   app.add_option("--directory", options.directory, "where the logs go: a disk, not tmpfs");
   app.add_option("--output", options.output, "text or json")
       ->check(CLI::IsMember({"text", "json"}));

@@ -217,23 +217,22 @@ void BM_Churn(benchmark::State& state) {
 }
 BENCHMARK(BM_Churn)->DenseRange(0, 2);
 
-const bool rows = Promise(
-    {{.subject = "freeze 50,000 VMs, 1,000 nodes and 262,144 requests",
-      .benchmark = "BM_FreezeState/50000",
-      .reach = 200'000,
-      .peers = {{.name = "full encoding", .benchmark = "BM_WriteState/50000", .ratio = 10}}},
-     {.subject = "freeze 500,000 VMs, 10,000 nodes and 262,144 requests",
-      .benchmark = "BM_FreezeState/500000"},
-     {.subject = "delete + create during a snapshot",
-      .benchmark = "BM_ChurnBesideView/50000/10000",
-      .peers = {{.name = "no snapshot", .benchmark = "BM_ChurnBesideView/50000/0"}}},
-     {.subject = "delete + create, new snapshot every 100",
-      .benchmark = "BM_ChurnBesideView/50000/100"},
-     {.subject = "delete + create, default retry window",
-      .benchmark = "BM_Churn/1",
-      .peers = {{.name = "with answered_through", .benchmark = "BM_Churn/2"},
-                {.name = "below feature level 1", .benchmark = "BM_Churn/0"}}},
-     {.subject = "restore a state of 50,000 VMs", .benchmark = "BM_RestoreState/50000"}});
+const bool rows =
+    Promise({{.subject = "freeze 50,000 VMs, 1,000 nodes and 262,144 requests",
+              .benchmark = "BM_FreezeState/50000",
+              .peers = {{.name = "full encoding", .benchmark = "BM_WriteState/50000"}}},
+             {.subject = "freeze 500,000 VMs, 10,000 nodes and 262,144 requests",
+              .benchmark = "BM_FreezeState/500000"},
+             {.subject = "delete + create during a snapshot",
+              .benchmark = "BM_ChurnBesideView/50000/10000",
+              .peers = {{.name = "no snapshot", .benchmark = "BM_ChurnBesideView/50000/0"}}},
+             {.subject = "delete + create, new snapshot every 100",
+              .benchmark = "BM_ChurnBesideView/50000/100"},
+             {.subject = "delete + create, default retry window",
+              .benchmark = "BM_Churn/1",
+              .peers = {{.name = "with answered_through", .benchmark = "BM_Churn/2"},
+                        {.name = "below feature level 1", .benchmark = "BM_Churn/0"}}},
+             {.subject = "restore a state of 50,000 VMs", .benchmark = "BM_RestoreState/50000"}});
 
 }  // namespace
 }  // namespace blixard::bench

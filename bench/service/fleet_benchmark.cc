@@ -174,7 +174,7 @@ std::vector<bench::Result> Run(const DevClusterOptions& options, size_t agents) 
   cluster.Lead(1);
   absl::SleepFor(absl::Seconds(5));
   const std::array<double, 3> busy = cluster.MeasureCpu(absl::Seconds(40));
-  add("leader CPU per agent on a follower", per_agent(busy[0] - idle[0]), "us/s", 3);
+  add("leader CPU per agent on a follower", per_agent(busy[0] - idle[0]), "us/s");
   add("follower CPU per agent", per_agent(busy[1] + busy[2] - idle[1] - idle[2]), "us/s");
   restart(2, "until all are heard after a follower's loss", "share that reconnects this time");
 

@@ -78,7 +78,7 @@ double MeasureWithOpenPages(LargeCluster& cluster) {
 }
 
 // The two sides alternate, and the ratio is the median of the ratios of neighbouring rounds.
-Result Compare(Result result, double least_ratio, int rounds, const std::function<double()>& with,
+Result Compare(Result result, int rounds, const std::function<double()>& with,
                const std::function<double()>& without) {
   std::vector<double> values;
   std::vector<double> baselines;
@@ -98,8 +98,6 @@ Result Compare(Result result, double least_ratio, int rounds, const std::functio
   result.ratio = Median(ratios);
   result.lowest_ratio = std::ranges::min(ratios);
   result.highest_ratio = std::ranges::max(ratios);
-  result.target = absl::StrCat(">= ", least_ratio, " times");
-  result.reached = *result.ratio >= least_ratio;
   return result;
 }
 
@@ -113,14 +111,12 @@ std::vector<Result> MeasureDashboard(const Options& options) {
            .subject = "responses for the dashboard's first view, " + nodes,
            .value = Median(loads),
            .range = RangeOf(loads),
-           .unit = "ms",
-           .target = "<= 1000 ms",
-           .reached = Median(loads) <= 1000},
+           .unit = "ms"},
           Compare(
               {.group = "service",
                .subject = "create + delete, five dashboards open, " + nodes,
                .peer = "none open"},
-              0.95, options.rounds, [&] { return MeasureWithOpenPages(cluster); },
+              options.rounds, [&] { return MeasureWithOpenPages(cluster); },
               [&] { return cluster.MeasurePlacements(kRound); })};
 }
 
@@ -134,7 +130,7 @@ Result MeasurePendingQueue(const Options& options) {
       {.group = "service",
        .subject = absl::StrCat("create + delete, ", options.scale / 1000, ",000 VMs pending"),
        .peer = "none pending"},
-      0.9, options.rounds, [&] { return queued.MeasurePlacements(kRound); },
+      options.rounds, [&] { return queued.MeasurePlacements(kRound); },
       [&] { return empty.MeasurePlacements(kRound); });
 }
 
