@@ -1,5 +1,6 @@
 // Three processes on loopback, every proposal synced by two of them before it is answered: our
-// replicas, over each of our transports, and C-raft's under the same load, in turns within one run.
+// default RaftServer, over each of our transports, and C-raft's under the same load, in turns
+// within one run.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -32,6 +33,7 @@ struct Options {
   int rounds = 5;
   bool quick = false;
   bool tmpfs = false;
+  std::string other_build;                    // a replica_process; empty: none
   std::optional<uint64_t> spin_microseconds;  // nothing: as the transport has it
 
   std::string tcp() const {
@@ -48,51 +50,88 @@ struct Targets {
 struct Workload {
   size_t outstanding = 0;
   size_t payload_bytes = kLoadPayloadBytes;
-  uint64_t per_second = 0;  // of random arrivals, which only our side is given
+  uint64_t per_second = 0;  // of random arrivals
+  LoadCommand::Kind kind = LoadCommand::Kind::kCallbacks;
   Targets on_disk = {};
   Targets on_tmpfs = {};
 
   std::string name() const {
     if (per_second > 0) return fmt::format("{} random arrivals/s", per_second);
+    if (kind == LoadCommand::Kind::kBlocking)
+      return fmt::format("{} blocking callers", outstanding);
     if (payload_bytes == kLoadPayloadBytes) return fmt::format("{} in flight", outstanding);
     return fmt::format("{} KiB, {} in flight", payload_bytes >> 10, outstanding);
   }
+
+  LoadCommand command(uint64_t milliseconds) const {
+    return {.outstanding = outstanding,
+            .milliseconds = milliseconds,
+            .payload_bytes = payload_bytes,
+            .per_second = per_second,
+            .kind = kind};
+  }
 };
 constexpr Workload kWorkloads[] = {
-    {.outstanding = 1},
-    {.outstanding = 64, .on_disk = {.rate = 1.0, .cpu = 1.0}, .on_tmpfs = {.rate = 1.4}},
-    {.outstanding = 512, .on_disk = {.rate = 1.3, .cpu = 1.3}, .on_tmpfs = {.rate = 1.8}},
+    {.outstanding = 1, .on_disk = {.rate = 0.95}, .on_tmpfs = {.rate = 1.7}},
+    {.outstanding = 64, .on_disk = {.rate = 1.1, .cpu = 0.8}, .on_tmpfs = {.rate = 1.3}},
+    {.outstanding = 512, .on_disk = {.rate = 1.1, .cpu = 0.8}, .on_tmpfs = {.rate = 1.0}},
     {.outstanding = 64, .payload_bytes = 4096},
+    {.outstanding = 64, .kind = LoadCommand::Kind::kBlocking, .on_disk = {.rate = 1.0}},
     {.per_second = 10'000}};
 
-// The peer's proposals in flight are packed into this many entries. Each row takes the best choice.
+// The peer has at most this many entries in flight. Each row takes the best choice.
 constexpr size_t kPeerEntriesInFlight[] = {1, 2, 4, 8};
 constexpr char kPeer[] = "C-raft 0.15";
+// It does less than we do: it has no queue, and answers an entry instead of each proposal.
+constexpr char kPrepackedPeer[] = "C-raft 0.15, pre-packed";
+constexpr char kOtherBuild[] = "other build";
+
+// On tmpfs, where no thread waits for a disk, a lone commit over gRPC may need 1.2 times the
+// wake-ups of one over TCP.
+constexpr char kGrpcOnTmpfs[] = "gRPC, tmpfs";
+constexpr char kSleepingTcp[] = "TCP without busy polling";
+constexpr double kWakeupsTarget = 1 / 1.2;
 
 // Logs have their full length, and reuse their files and memory, after this many snapshots.
 constexpr uint64_t kWarmUpSnapshots = 2;
 
 // A kind of replica under measurement.
 struct Side {
-  std::string name;  // in the subjects
+  enum class Role {
+    kPeer,      // C-raft
+    kPromised,  // has targets
+    kShown,
+    kBaseline,  // has no rows of its own
+  };
+
+  std::string name;  // in the subjects, or of the baseline
+  Role role = Role::kShown;
   std::unique_ptr<ProcessGroup> group;
-  bool promised = false;   // has targets
-  double cpu_seconds = 0;  // of the group, at the end of its latest turn
+  // Of the group, at the end of its latest turn.
+  double cpu_seconds = 0;
+  double wakeups = 0;
 };
 
 struct Round {
   double per_second = 0;
-  double cpu_us = 0;  // of the three processes, per commit
+  double cpu_us = 0;   // of the three processes, per commit
+  double wakeups = 0;  // likewise
+  double p50_us = 0;
   double p99_us = 0;
 };
 
-// A side with one batch size, under one workload.
+// A side with one command.
 struct Series {
   Side* side = nullptr;
-  size_t batch = 1;
+  LoadCommand command;
   std::vector<LoadResult> turns = {};  // of the current round
   double cpu_seconds = 0;              // likewise
+  double wakeups = 0;                  // likewise
   std::vector<Round> rounds = {};
+
+  std::string name() const {
+    return command.kind == LoadCommand::Kind::kPrepacked ? kPrepackedPeer : side->name;
+  }
 };
 
 // What a row shows of the rounds.
@@ -105,6 +144,8 @@ struct Metric {
 };
 constexpr Metric kRate = {"", "thousand/s", &Round::per_second, 1e-3, true};
 constexpr Metric kCpu = {", CPU per commit", "us", &Round::cpu_us};
+constexpr Metric kWakeups = {", wake-ups per commit", "wake-ups", &Round::wakeups};
+constexpr Metric kP50 = {", p50", "us", &Round::p50_us};
 constexpr Metric kP99 = {", p99", "us", &Round::p99_us};
 
 template <class Figure>
@@ -147,44 +188,45 @@ void EndRound(Series& series, uint64_t turn_milliseconds) {
   series.rounds.push_back(
       {.per_second = rates / static_cast<double>(turns.size()),
        .cpu_us = std::exchange(series.cpu_seconds, 0) * 1e6 / commits,
+       .wakeups = std::exchange(series.wakeups, 0) / commits,
+       .p50_us = Median(turns.size(), [&](size_t i) { return turns[i].p50_us; }),
        .p99_us = Median(turns.size(), [&](size_t i) { return turns[i].p99_us; })});
 }
 
-// The peer's series that is best by this metric; null if it has none.
-const Series* FindBestOfPeer(const std::vector<Series>& all, const Metric& metric) {
+// The series of that name that is best by this metric; null if there is none.
+const Series* FindBest(const std::vector<Series>& all, const std::string& name,
+                       const Metric& metric) {
   const auto score = [&](const Series& series) {
     return metric.more_is_better ? MedianOf(series, metric) : -MedianOf(series, metric);
   };
   const Series* best = nullptr;
   for (const Series& series : all) {
-    if (series.side->name != kPeer) continue;
+    if (series.name() != name) continue;
     if (best == nullptr || score(series) > score(*best)) best = &series;
   }
   return best;
 }
 
-Result RowOf(const Workload& workload, const Metric& metric, const Series& ours,
-             const std::vector<Series>& all, double target) {
-  const Series* const peer = FindBestOfPeer(all, metric);
+Result RowOf(const Workload& workload, const Metric& metric, const Series& ours, const Series& peer,
+             double target) {
   Result result = {.group = "raft",
                    .subject = fmt::format("Raft commits, {}, {}{}", ours.side->name,
                                           workload.name(), metric.suffix),
                    .value = MedianOf(ours, metric),
                    .range = RangeOf(ours.rounds, metric.field, metric.scale),
                    .unit = metric.unit};
-  if (peer == nullptr) return result;
   const Spread ratio = SpreadOf(ours.rounds.size(), [&](size_t i) {
     const double own = ours.rounds[i].*metric.field;
-    const double other = peer->rounds[i].*metric.field;
+    const double other = peer.rounds[i].*metric.field;
     return metric.more_is_better ? own / other : other / own;
   });
-  result.peer = kPeer;
-  result.peer_value = MedianOf(*peer, metric);
+  result.peer = peer.name();
+  result.peer_value = MedianOf(peer, metric);
   result.ratio = ratio.median;
   result.lowest_ratio = ratio.lowest;
   result.highest_ratio = ratio.highest;
   if (target == 0) return result;
-  result.target = fmt::format(">= {} times", target);
+  result.target = fmt::format(">= {:.3g} times", target);
   result.reached = ratio.median >= target;
   return result;
 }
@@ -193,11 +235,13 @@ class Comparison {
  public:
   Comparison(const Options& options, const std::string& folder)
       : options_(options),
+        ours_(folder + "/replica_process"),
         scratch_(fmt::format("{}/beside_c_raft.{}", options.directory, getpid())) {
-    AddSide(kPeer, {folder + "/c_raft_process"});
-    AddSide(options.tmpfs ? "TCP, tmpfs" : "TCP", {folder + "/replica_process", options.tcp()});
-    sides_.back().promised = true;
-    if (!options.tmpfs) AddSide("gRPC", {folder + "/replica_process", "grpc"});
+    AddSide(kPeer, Side::Role::kPeer, {folder + "/c_raft_process"});
+    AddSide(options.tmpfs ? "TCP, tmpfs" : "TCP", Side::Role::kPromised, {ours_, options.tcp()});
+    if (!options.tmpfs) AddSide("gRPC", Side::Role::kShown, {ours_, "grpc"});
+    if (!options.other_build.empty())
+      AddSide(kOtherBuild, Side::Role::kBaseline, {options.other_build, options.tcp()});
   }
   ~Comparison() {
     sides_.clear();
@@ -207,25 +251,45 @@ class Comparison {
   // Nothing if a side failed.
   std::optional<std::vector<Result>> Run() {
     for (const Workload& workload : kWorkloads) {
-      for (Side& side : sides_) {
-        if (!WarmUp(side, workload)) return {};
-      }
-      std::vector<Series> all = SeriesOf(workload);
-      for (int round = 0; round < options_.rounds; ++round) {
-        if (!RunRound(workload, all)) return {};
-      }
-      AddRows(workload, all);
+      const std::optional<std::vector<Series>> all = Measure(workload);
+      if (!all.has_value()) return {};
+      for (const Series& series : *all) AddRows(workload, series, *all);
     }
     std::vector<Result> results;
     for (const Side& side : sides_)
       std::ranges::move(rows_[side.name], std::back_inserter(results));
+    if (options_.tmpfs && !CompareWakeups(results)) return {};
     return results;
   }
 
  private:
-  void AddSide(const std::string& name, const std::vector<std::string>& program) {
-    const std::string directory = fmt::format("{}/{}", scratch_, sides_.size());
-    sides_.push_back({.name = name, .group = std::make_unique<ProcessGroup>(program, directory)});
+  void AddSide(const std::string& name, Side::Role role, const std::vector<std::string>& program) {
+    const std::string directory = fmt::format("{}/{}", scratch_, started_sides_++);
+    sides_.push_back(
+        {.name = name, .role = role, .group = std::make_unique<ProcessGroup>(program, directory)});
+  }
+
+  std::optional<std::vector<Series>> Measure(const Workload& workload) {
+    for (Side& side : sides_) {
+      if (!WarmUp(side, workload)) return {};
+    }
+    std::vector<Series> all = SeriesOf(workload);
+    for (int round = 0; round < options_.rounds; ++round) {
+      if (!RunRound(all)) return {};
+    }
+    return all;
+  }
+
+  // Replaces the sides.
+  bool CompareWakeups(std::vector<Result>& results) {
+    sides_.clear();
+    AddSide(kGrpcOnTmpfs, Side::Role::kShown, {ours_, "grpc"});
+    AddSide(kSleepingTcp, Side::Role::kBaseline, {ours_, "tcp:0"});
+    const Workload lone = {.outstanding = 1};
+    const std::optional<std::vector<Series>> all = Measure(lone);
+    if (!all.has_value()) return false;
+    results.push_back(RowOf(lone, kWakeups, all->front(), all->back(), kWakeupsTarget));
+    return true;
   }
 
   std::optional<LoadResult> Load(Side& side, const LoadCommand& command) const {
@@ -235,13 +299,11 @@ class Comparison {
     return result;
   }
 
-  // Lone proposals would take minutes to reach a snapshot, so they get one turn.
+  // Lone proposals would take minutes to reach a snapshot, so they get one turn. Blocking callers
+  // and random arrivals come last, and need none.
   bool WarmUp(Side& side, const Workload& workload) const {
-    if (workload.per_second > 0) return true;
-    const LoadCommand command = {.outstanding = workload.outstanding,
-                                 .milliseconds = 250,
-                                 .payload_bytes = workload.payload_bytes,
-                                 .batch = workload.outstanding};
+    if (workload.per_second > 0 || workload.kind == LoadCommand::Kind::kBlocking) return true;
+    const LoadCommand command = workload.command(250);
     const uint64_t bytes = kWarmUpSnapshots * raft::ReplicaConfig().snapshot_bytes;
     const uint64_t commits = workload.outstanding > 1 ? bytes / workload.payload_bytes : 1;
     for (double done = 0; done < static_cast<double>(commits);) {
@@ -252,66 +314,87 @@ class Comparison {
     return true;
   }
 
-  // Also starts counting CPU time. The peer has no series under random arrivals.
+  // Also starts counting CPU time and wake-ups.
   std::vector<Series> SeriesOf(const Workload& workload) {
     std::vector<Series> all;
     for (Side& side : sides_) {
       side.cpu_seconds = side.group->CpuSeconds();
-      if (side.name != kPeer) all.push_back({.side = &side});
-    }
-    for (const size_t entries : kPeerEntriesInFlight) {
-      if (entries > workload.outstanding) break;
-      all.push_back({.side = &sides_.front(), .batch = workload.outstanding / entries});
+      side.wakeups = side.group->Wakeups();
+      if (side.role == Side::Role::kPeer) {
+        AddSeriesOfPeer(side, workload.command(options_.milliseconds), all);
+      } else {
+        all.push_back({.side = &side, .command = workload.command(options_.milliseconds)});
+      }
     }
     return all;
   }
 
+  static void AddSeriesOfPeer(Side& side, LoadCommand command, std::vector<Series>& all) {
+    const bool can_prepack =
+        command.outstanding > 1 && command.kind == LoadCommand::Kind::kCallbacks;
+    for (const size_t entries : kPeerEntriesInFlight) {
+      if (command.per_second == 0 && entries > command.outstanding) break;
+      command.entries = entries;
+      all.push_back({.side = &side, .command = command});
+      if (!can_prepack) continue;
+      all.push_back({.side = &side, .command = command});
+      all.back().command.kind = LoadCommand::Kind::kPrepacked;
+    }
+  }
+
   // The series take short turns, so that a machine that grows faster or slower meanwhile does so
   // for all of them. What a group does between its turns counts towards its CPU time.
-  bool RunRound(const Workload& workload, std::vector<Series>& all) {
+  bool RunRound(std::vector<Series>& all) {
     for (size_t turn = 0; turn < options_.turns; ++turn) {
       std::vector<Series*> order;
       for (Series& series : all) order.push_back(&series);
       std::ranges::shuffle(order, random_);
       for (Series* series : order) {
         Side& side = *series->side;
-        const std::optional<LoadResult> result =
-            Load(side, {.outstanding = workload.outstanding,
-                        .milliseconds = options_.milliseconds,
-                        .payload_bytes = workload.payload_bytes,
-                        .batch = series->batch,
-                        .per_second = workload.per_second});
+        const std::optional<LoadResult> result = Load(side, series->command);
         if (!result.has_value()) return false;
         series->turns.push_back(*result);
         const double before = std::exchange(side.cpu_seconds, side.group->CpuSeconds());
         series->cpu_seconds += side.cpu_seconds - before;
+        const double woken = std::exchange(side.wakeups, side.group->Wakeups());
+        series->wakeups += side.wakeups - woken;
       }
     }
     for (Series& series : all) EndRound(series, options_.milliseconds);
     return true;
   }
 
-  void AddRows(const Workload& workload, const std::vector<Series>& all) {
-    for (const Series& series : all) {
-      if (series.side->name == kPeer) {
-        fmt::print(stderr, "{}, {}, {} per entry: {:.1f} thousand/s, {:.1f} us of CPU each\n",
-                   kPeer, workload.name(), series.batch, MedianOf(series, kRate),
-                   MedianOf(series, kCpu));
-        continue;
-      }
-      Targets targets;
-      if (series.side->promised) targets = options_.tmpfs ? workload.on_tmpfs : workload.on_disk;
-      std::vector<Result>& rows = rows_[series.side->name];
-      if (workload.per_second == 0)
-        rows.push_back(RowOf(workload, kRate, series, all, targets.rate));
-      if (series.side->promised) rows.push_back(RowOf(workload, kCpu, series, all, targets.cpu));
-      rows.push_back(RowOf(workload, kP99, series, all, 0));
+  void AddRows(const Workload& workload, const Series& series, const std::vector<Series>& all) {
+    const Side::Role role = series.side->role;
+    if (role == Side::Role::kPeer) {
+      fmt::print(stderr, "{}, {}, {} entries in flight: {:.1f} thousand/s, {:.1f} us of CPU each\n",
+                 series.name(), workload.name(), series.command.entries, MedianOf(series, kRate),
+                 MedianOf(series, kCpu));
     }
+    if (role == Side::Role::kPeer || role == Side::Role::kBaseline) return;
+    const bool is_promised = role == Side::Role::kPromised;
+    const auto add = [&](const Metric& metric, double target) {
+      std::vector<Result>& rows = rows_[series.side->name];
+      rows.push_back(RowOf(workload, metric, series, *FindBest(all, kPeer, metric), target));
+      if (!is_promised) return;
+      for (const char* name : {kPrepackedPeer, kOtherBuild}) {
+        if (const Series* other = FindBest(all, name, metric); other != nullptr)
+          rows.push_back(RowOf(workload, metric, series, *other, 0));
+      }
+    };
+    Targets targets;
+    if (is_promised) targets = options_.tmpfs ? workload.on_tmpfs : workload.on_disk;
+    if (workload.per_second == 0) add(kRate, targets.rate);
+    if (is_promised) add(kCpu, targets.cpu);
+    if (workload.per_second > 0) add(kP50, 0);
+    add(kP99, 0);
   }
 
   const Options options_;
+  const std::string ours_;  // the program
   const std::string scratch_;
-  std::vector<Side> sides_;  // the peer first
+  std::vector<Side> sides_;
+  size_t started_sides_ = 0;
   std::mt19937 random_{1};
   std::map<std::string, std::vector<Result>> rows_;  // by side
 };
@@ -354,6 +437,9 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(1, 1000));
   app.add_option("--spin-microseconds", options.spin_microseconds,
                  "how long our TCP transport may look before it sleeps; 0: never");
+  app.add_option("--other-build", options.other_build,
+                 "the replica_process of another commit, as a further baseline")
+      ->check(CLI::ExistingFile);
   app.add_flag("--quick", options.quick, "3 rounds of 1 turn, for a first look");
   try {
     app.parse(argc, argv);

@@ -1,7 +1,9 @@
 // One replica of C-raft (libraft 0.15: libuv, kernel AIO) as a process, for measuring beside ours:
-// same commands on standard input, same payloads, same number of proposals outstanding. It
-// packs them into entries as PassThroughPlanner does, and takes snapshots as often as our replicas.
+// same commands on standard input, same callers. It takes single proposals from a queue, packs them
+// into entries as PassThroughPlanner does, answers each, and takes snapshots as often as ours.
+#include <isa-l/crc.h>
 #include <mimalloc.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <uv.h>
 
@@ -13,16 +15,32 @@ extern "C" {
 }
 #undef static_assert
 
+#include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <deque>
+#include <iostream>
+#include <memory>
+#include <mutex>
+#include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
+#include "absl/strings/string_view.h"
+#include "bench/raft/callers.h"
 #include "bench/raft/load_command.h"
-#include "bench/raft/load_figures.h"
 #include "raft/runtime/replica_config.h"
+
+// C-raft computes its CRC-32 a byte at a time, which would be most of our lead. The linker's --wrap
+// replaces it with ISA-L's, which gives the same values.
+extern "C" unsigned __real_byteCrc32(const void* bytes, size_t size, unsigned initial);
+extern "C" unsigned __wrap_byteCrc32(const void* bytes, size_t size, unsigned initial) {
+  return ~crc32_ieee(~initial, static_cast<const unsigned char*>(bytes), size);
+}
 
 namespace blixard::bench {
 namespace {
@@ -42,6 +60,18 @@ using Length = uint32_t;  // precedes each proposal in an entry
 
 void Check(int error, const char* what, ::raft* replica) {
   if (error != 0) Fail(what, replica == nullptr ? raft_strerror(error) : raft_errmsg(replica));
+}
+
+void CheckChecksum() {
+  std::vector<unsigned char> bytes(70'000);
+  for (size_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<unsigned char>(i * i / 7);
+  unsigned crc = 0;
+  for (size_t size = 0; size < bytes.size(); size += size / 2 + 1) {
+    const unsigned char* const begin = bytes.data() + bytes.size() - size;
+    const unsigned fast = __wrap_byteCrc32(begin, size, crc);
+    crc = __real_byteCrc32(begin, size, crc);
+    if (fast != crc) Fail("checksum", "ISA-L's CRC-32 differs from C-raft's");
+  }
 }
 
 // The state machine of counting_state_machine.h. C-raft spaces its snapshots by entries, which vary
@@ -91,8 +121,8 @@ class Counter {
   uint64_t log_bytes_ = 0;    // likewise
 };
 
-// Everything runs in the loop of libuv, as C-raft asks for.
-class Replica {
+// C-raft runs in a loop of libuv, on a thread of its own. Callers reach it through a queue.
+class Replica : public Callers {
  public:
   Replica(unsigned id, const char* directory, const std::vector<std::string>& addresses) {
     uv_loop_init(&loop_);
@@ -115,26 +145,35 @@ class Replica {
     Check(raft_start(&raft_), "start", &raft_);
   }
 
-  // Returns when standard input ends; the process ends with it, as a crash would end it.
-  void Run() {
-    uv_pipe_init(&loop_, &input_, 0);
-    uv_pipe_open(&input_, 0);
-    input_.data = this;
-    uv_timer_init(&loop_, &end_of_load_);
-    end_of_load_.data = this;
+  // The process ends with standard input, as a crash would end it.
+  [[noreturn]] void Serve() {
+    uv_async_init(&loop_, &arrival_, [](uv_async_t* handle) { OwnerOf(handle).ProposeQueued(); });
     uv_timer_init(&loop_, &tuning_);
-    uv_timer_start(&tuning_, DisableNagle, kHeartbeatMilliseconds, kHeartbeatMilliseconds);
-    uv_read_start(reinterpret_cast<uv_stream_t*>(&input_), GiveReadBuffer, OnRead);
-    uv_run(&loop_, UV_RUN_DEFAULT);
+    arrival_.data = tuning_.data = this;
+    uv_timer_start(&tuning_, OnTimer, kHeartbeatMilliseconds, kHeartbeatMilliseconds);
+    const std::jthread thread([this] { uv_run(&loop_, UV_RUN_DEFAULT); });
+    for (std::string line; std::getline(std::cin, line);) {
+      const std::optional<LoadCommand> command = ParseLoadCommand(line);
+      if (!command.has_value()) Fail("standard input", "not a command");
+      std::cout << (leads_ ? Load(*command) : kNotLeading) << std::endl;
+    }
+    std::_Exit(0);
   }
 
  private:
-  // One entry on its way, used again for the next one.
-  struct Batch {
-    struct raft_apply request;
-    Replica* owner;
-    uint64_t issued_ns;
+  struct Proposal {
+    std::string request;
+    sem_t* answered = nullptr;  // of a blocking caller, which owns the proposal
   };
+
+  // One entry in flight, used again for a later one.
+  struct Batch {
+    struct raft_apply request = {};
+    Replica* owner = nullptr;
+    std::vector<Proposal*> proposals;
+  };
+
+  static Replica& OwnerOf(const auto* handle) { return *static_cast<Replica*>(handle->data); }
 
   void Bootstrap(const std::vector<std::string>& addresses) {
     raft_configuration configuration;
@@ -148,59 +187,101 @@ class Replica {
   }
 
   // C-raft leaves Nagle's algorithm on, which stalls pipelined entries for 40 ms at a time.
-  static void DisableNagle(uv_timer_t* timer) {
-    const auto disable = [](uv_handle_t* handle, void*) {
+  static void OnTimer(uv_timer_t* timer) {
+    const auto disable_nagle = [](uv_handle_t* handle, void*) {
       if (handle->type == UV_TCP) uv_tcp_nodelay(reinterpret_cast<uv_tcp_t*>(handle), 1);
     };
-    uv_walk(timer->loop, disable, nullptr);
+    uv_walk(timer->loop, disable_nagle, nullptr);
+    Replica& self = OwnerOf(timer);
+    self.leads_ = raft_state(&self.raft_) == RAFT_LEADER;
   }
 
-  static void GiveReadBuffer(uv_handle_t* handle, size_t, uv_buf_t* buffer) {
-    auto* const self = static_cast<Replica*>(handle->data);
-    *buffer = uv_buf_init(self->read_buffer_, sizeof(self->read_buffer_));
-  }
-
-  static void OnRead(uv_stream_t* stream, ssize_t bytes, const uv_buf_t* buffer) {
-    auto* const self = static_cast<Replica*>(stream->data);
-    if (bytes < 0) return uv_stop(&self->loop_);
-    self->line_.append(buffer->base, static_cast<size_t>(bytes));
-    const size_t end = self->line_.find('\n');
-    if (end == std::string::npos) return;
-    const std::optional<LoadCommand> command = ParseLoadCommand(self->line_.substr(0, end));
-    self->line_.erase(0, end + 1);
-    if (!command.has_value()) Fail("standard input", "not a command");
-    self->StartLoad(*command);
-  }
-
-  size_t entry_bytes() const { return command_.batch * (sizeof(Length) + command_.payload_bytes); }
-
-  void StartLoad(const LoadCommand& command) {
-    if (raft_state(&raft_) != RAFT_LEADER) return Say(kNotLeading);
-    command_ = command;
-    batches_.resize(command.outstanding / command.batch);
-    figures_.Start(uv_hrtime());
-    running_ = true;
-    for (Batch& batch : batches_) {
-      batch.owner = this;
-      Propose(batch);
+  std::string Load(const LoadCommand& command) {
+    {
+      const std::lock_guard lock(mutex_);
+      command_ = command;
     }
-    uv_timer_start(&end_of_load_, OnEndOfLoad, command.milliseconds, 0);
+    return Run(command).value_or(kNotLeading);
+  }
+
+  // Proposals are reused through a list of the proposing thread, as our pool's are. Random arrivals
+  // end on another thread, and so get theirs from mimalloc.
+  static std::vector<std::unique_ptr<Proposal>>& SpareProposals() {
+    thread_local std::vector<std::unique_ptr<Proposal>> spare;
+    return spare;
+  }
+
+  bool Propose() override {
+    std::vector<std::unique_ptr<Proposal>>& spare = SpareProposals();
+    if (spare.empty()) spare.push_back(std::make_unique<Proposal>());
+    Proposal* const proposal = spare.back().release();
+    spare.pop_back();
+    FillRequest(proposal->request);
+    Enqueue(*proposal);
+    return true;
+  }
+
+  bool ProposeAndWait(absl::string_view request) override {
+    sem_t answered;
+    sem_init(&answered, /*pshared=*/0, /*value=*/0);
+    thread_local Proposal proposal;
+    proposal.request.assign(request.data(), request.size());
+    proposal.answered = &answered;
+    Enqueue(proposal);
+    while (sem_wait(&answered) != 0) {  // interrupted by a signal
+    }
+    sem_destroy(&answered);
+    return true;
+  }
+
+  // The loop is woken only if it can propose, and is not about to look anyway.
+  void Enqueue(Proposal& proposal) {
+    std::unique_lock lock(mutex_);
+    queue_.push_back(&proposal);
+    const bool wakes = !is_answering_ && in_flight_ < command_.entries;
+    lock.unlock();
+    if (wakes) uv_async_send(&arrival_);
+  }
+
+  // Packs what waits. Unless arrivals are random, an entry takes at most its share of the callers,
+  // or one entry would soon hold them all.
+  void ProposeQueued() {
+    std::unique_lock lock(mutex_);
+    while (!queue_.empty() && in_flight_ < command_.entries) {
+      const size_t copies = command_.ProposalsPerRequest();
+      const size_t share = command_.outstanding / command_.entries / copies;
+      const size_t count = share == 0 ? queue_.size() : std::min(share, queue_.size());
+      const auto end = queue_.begin() + static_cast<std::ptrdiff_t>(count);
+      if (spare_batches_.empty()) spare_batches_.push_back(&batches_.emplace_back());
+      Batch& batch = *spare_batches_.back();
+      spare_batches_.pop_back();
+      batch.proposals.assign(queue_.begin(), end);
+      queue_.erase(queue_.begin(), end);
+      ++in_flight_;
+      lock.unlock();
+      ProposeEntry(batch, copies);
+      lock.lock();
+    }
   }
 
   // C-raft wants a multiple of 8 bytes; the zeros at the end read as empty proposals.
-  void Propose(Batch& batch) {
-    const size_t bytes = (entry_bytes() + 7) / 8 * 8;
-    raft_buffer payload = {.base = raft_malloc(bytes), .len = bytes};
-    char* const begin = static_cast<char*>(payload.base);
-    const auto length = static_cast<Length>(command_.payload_bytes);
-    for (size_t at = 0; at < entry_bytes(); at += sizeof(length) + length) {
-      std::memcpy(begin + at, &length, sizeof(length));
-      std::memset(begin + at + sizeof(length), 'p', length);
+  void ProposeEntry(Batch& batch, size_t copies) {
+    size_t bytes = 0;
+    for (const Proposal* proposal : batch.proposals)
+      bytes += copies * (sizeof(Length) + proposal->request.size());
+    const size_t padded = (bytes + 7) / 8 * 8;
+    const raft_buffer payload = {.base = raft_malloc(padded), .len = padded};
+    char* to = static_cast<char*>(payload.base);
+    for (const Proposal* proposal : batch.proposals) {
+      const auto length = static_cast<Length>(proposal->request.size());
+      for (size_t i = 0; i < copies; ++i, to += sizeof(length) + length) {
+        std::memcpy(to, &length, sizeof(length));
+        std::memcpy(to + sizeof(length), proposal->request.data(), length);
+      }
     }
-    std::memset(begin + entry_bytes(), 0, bytes - entry_bytes());
+    std::memset(to, 0, padded - bytes);
+    batch.owner = this;
     batch.request.data = &batch;
-    batch.issued_ns = uv_hrtime();
-    ++open_;
     Check(raft_apply(&raft_, &batch.request, &payload, 1, OnApplied), "apply", &raft_);
   }
 
@@ -208,25 +289,22 @@ class Replica {
     auto& batch = *static_cast<Batch*>(request->data);
     Replica& self = *batch.owner;
     Check(status, "proposal", &self.raft_);
-    --self.open_;
-    if (self.running_) {
-      const uint64_t latency_ns = uv_hrtime() - batch.issued_ns;
-      for (size_t i = 0; i < self.command_.batch; ++i) self.figures_.Add(latency_ns);
-      self.Propose(batch);
-    } else if (self.open_ == 0) {
-      Say(self.figures_.Text());
+    self.is_answering_ = true;
+    for (Proposal* proposal : batch.proposals) self.Answer(*proposal);
+    self.spare_batches_.push_back(&batch);
+    {
+      const std::lock_guard lock(self.mutex_);
+      self.is_answering_ = false;
+      --self.in_flight_;
     }
+    self.ProposeQueued();
   }
 
-  static void OnEndOfLoad(uv_timer_t* timer) {
-    auto* const self = static_cast<Replica*>(timer->data);
-    self->running_ = false;
-    self->figures_.End(uv_hrtime());
-  }
-
-  static void Say(const std::string& line) {
-    std::printf("%s\n", line.c_str());
-    std::fflush(stdout);
+  void Answer(Proposal& proposal) {
+    if (proposal.answered != nullptr) return static_cast<void>(sem_post(proposal.answered));
+    std::unique_ptr<Proposal> owned(&proposal);
+    OnEnd(proposal.request, /*is_committed=*/true);
+    if (SpareProposals().empty()) SpareProposals().push_back(std::move(owned));
   }
 
   uv_loop_t loop_ = {};
@@ -236,17 +314,18 @@ class Replica {
   ::raft raft_ = {};
   Counter counter_{raft_};
 
-  uv_pipe_t input_ = {};
+  uv_async_t arrival_ = {};
   uv_timer_t tuning_ = {};
-  uv_timer_t end_of_load_ = {};
-  char read_buffer_[256] = {};
-  std::string line_;
+  std::deque<Batch> batches_;
+  std::vector<Batch*> spare_batches_;
+  std::atomic<bool> leads_ = false;
+  std::atomic<bool> is_answering_ = false;  // ProposeQueued follows
 
+  std::mutex mutex_;
+  // All guarded by mutex_.
   LoadCommand command_;
-  std::vector<Batch> batches_;
-  LoadFigures figures_;
-  size_t open_ = 0;
-  bool running_ = false;
+  std::vector<Proposal*> queue_;
+  size_t in_flight_ = 0;  // entries
 };
 
 }  // namespace
@@ -271,7 +350,6 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "ID: want 1 to %zu, got %s\n", addresses.size(), argv[1]);
     return 2;
   }
-  blixard::bench::Replica replica(id, argv[2], addresses);
-  replica.Run();
-  return 0;
+  blixard::bench::CheckChecksum();
+  blixard::bench::Replica(id, argv[2], addresses).Serve();
 }

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <fstream>
 #include <thread>
 
 #include "bench/cpu_time.h"
@@ -75,6 +76,21 @@ double ProcessGroup::CpuSeconds() const {
   double seconds = 0;
   for (const auto& process : processes_) seconds += CpuSecondsOfProcess(process->pid());
   return seconds;
+}
+
+double ProcessGroup::Wakeups() const {
+  double wakeups = 0;
+  for (const auto& process : processes_) {
+    const std::string threads = fmt::format("/proc/{}/task", process->pid());
+    for (const auto& thread : std::filesystem::directory_iterator(threads)) {
+      std::ifstream status(thread.path() / "status");
+      std::string word;
+      while (status >> word && word != "voluntary_ctxt_switches:") {
+      }
+      if (double count = 0; status >> count) wakeups += count;
+    }
+  }
+  return wakeups;
 }
 
 }  // namespace blixard::bench

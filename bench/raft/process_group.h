@@ -31,6 +31,7 @@ class ProcessGroup {
 
   double LargestResidentMiB() const;
   double CpuSeconds() const;  // of all processes, since their start
+  double Wakeups() const;     // likewise: the voluntary context switches of the threads that live
 
  private:
   std::vector<std::unique_ptr<MeasuredProcess>> processes_;
