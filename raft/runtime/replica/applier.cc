@@ -40,7 +40,7 @@ void Applier::Run(ApplyTask& task) {
     if (is_stopped_) break;
     if (item.entry.type == EntryType::kConfiguration) failure_.Update(FollowLevel(item.entry));
     if (!failure_.ok()) break;
-    ApplyOne(item);
+    ApplyOne(item, task);
   }
   task.status = failure_;
   if (!failure_.ok() || is_stopped_) return task.Abandon();
@@ -75,7 +75,8 @@ absl::Status Applier::FollowLevel(const Entry& change) {
   return understood;
 }
 
-void Applier::ApplyOne(ApplyItem& item) {
+void Applier::ApplyOne(ApplyItem& item, ApplyTask& task) {
+  const uint64_t begun_ns = item.batch ? latencies_.NowNanoseconds() : 0;
   const Entry& entry = item.entry;
   CHECK_EQ(entry.index, last_.index + 1) << "entries are applied in order, once";
   if (entry.type == EntryType::kCommand) {
@@ -91,6 +92,7 @@ void Applier::ApplyOne(ApplyItem& item) {
   entries_applied_.store(entries_applied() + 1, std::memory_order_relaxed);
   if (!item.batch) return;
   const uint64_t now_ns = latencies_.NowNanoseconds();
+  task.state_machine_ns += now_ns - begun_ns;
   for (const memory::Pooled<RaftProposal>& proposal : item.batch->proposals) {
     latencies_.Record(Stage::kAnswer, {.begin_ns = proposal->queued_ns, .end_ns = now_ns});
   }

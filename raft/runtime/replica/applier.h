@@ -41,7 +41,7 @@ class Applier {
  private:
   absl::Status Restore(const OpenedSnapshot& snapshot);
   absl::Status FollowLevel(const Entry& change);
-  void ApplyOne(ApplyItem& item);
+  void ApplyOne(ApplyItem& item, ApplyTask& task);
   void SetApplied(EntryId last);
 
   StateMachine& state_machine_;

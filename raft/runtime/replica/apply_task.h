@@ -39,6 +39,7 @@ struct ApplyTask {
   // Set by the Applier.
   EntryId applied;                  // what the state machine holds now
   std::unique_ptr<StateView> view;  // if `freeze`
+  uint64_t state_machine_ns = 0;    // that Apply took for the items that have proposals
   absl::Status status;
   bool is_abandoned = false;  // not finished, so `applied` and `view` are not set
 
@@ -58,6 +59,7 @@ struct ApplyTask {
     done = {};
     applied = {};
     view.reset();
+    state_machine_ns = 0;
     is_abandoned = false;
     status = absl::OkStatus();
   }

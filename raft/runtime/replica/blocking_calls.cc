@@ -40,16 +40,18 @@ absl::StatusOr<std::string> ResultOf(const RaftProposal& proposal, ProposalEnd e
   LOG(FATAL) << "no such end: " << static_cast<int>(end);
 }
 
-// Wakes the callers of all replicas of the process. A wake-up costs more than an apply, so a
-// replica leaves those of many callers to one thread, which starts on first need and never ends.
-// Callers do not wake each other, because a descheduled one would hold up the rest.
+// Wakes the callers of all replicas of the process. A wake-up costs more than an apply, so the
+// protocol leaves those of many callers to one thread, which starts on first need and never ends.
+// An apply thread wakes them itself, so that their next proposals gather meanwhile. Callers do not
+// wake each other, because a descheduled one would hold up the rest.
 class CallerWaker {
  public:
   static inline std::atomic<int> sleeping_callers = 0;
 
   static void Wake(sem_t& caller) {
     constexpr int kFewCallers = 4;  // they would only wait longer for another thread
-    const bool is_queued = sleeping_callers > kFewCallers && !is_forked_ && TryQueue(caller);
+    const bool is_queued = sleeping_callers > kFewCallers && ReplicaDuty::IsProtocolOf(nullptr) &&
+                           !is_forked_ && TryQueue(caller);
     if (!is_queued) sem_post(&caller);
   }
 

@@ -5,6 +5,8 @@
 #include <iterator>
 #include <utility>
 
+#include "raft/runtime/replica/monotonic_clock.h"
+
 namespace blixard::raft {
 namespace {
 
@@ -25,8 +27,9 @@ Inbox::Push Inbox::PushProposal(memory::Pooled<RaftProposal>& proposal, Waking w
   if (waiting_.stop) return Push::kStopped;
   if (waiting_.proposals.size() >= bounds_.proposals) return Push::kFull;
   waiting_.proposals.push_back(std::move(proposal));
+  if (waiting_.proposals.back()->queued_ns >= held_until_ns_ || IsHalfFull()) held_until_ns_ = 0;
   outside_.store(true, std::memory_order_relaxed);
-  if (waking == Waking::kTaker && taker_wants_.proposals) WakeTaker(lock);
+  if (waking == Waking::kTaker && HasProposals(taker_wants_)) WakeTaker(lock);
   return Push::kTaken;
 }
 
@@ -85,6 +88,7 @@ void Inbox::PushAppended(AppendTasks& tasks, Waking waking) {
 void Inbox::PushApplied(ApplyTasks& tasks, Waking waking) {
   std::unique_lock lock(mutex_);
   MoveToEnd(tasks, waiting_.applied);
+  held_until_ns_ = 0;
   if (waking == Waking::kTaker) WakeTaker(lock);
 }
 
@@ -98,6 +102,11 @@ void Inbox::PushSnapshotEvents(SnapshotEvents& events) {
   std::unique_lock lock(mutex_);
   MoveToEnd(events, waiting_.snapshot_events);
   WakeTaker(lock);
+}
+
+void Inbox::HoldProposals(uint64_t until_ns) {
+  const std::lock_guard lock(mutex_);
+  if (!IsHalfFull()) held_until_ns_ = until_ns;
 }
 
 void Inbox::Wake() {
@@ -120,11 +129,16 @@ void Inbox::WakeTaker(std::unique_lock<std::mutex>& lock) {
   if (waits && job_ != nullptr) job_->Wake();
 }
 
+bool Inbox::HasProposals(Wants wants) const {
+  if (!wants.proposals || held_until_ns_ != 0 || waiting_.proposals.empty()) return false;
+  return waiting_.proposals.size() >= wants.min_proposals || IsHalfFull();
+}
+
 bool Inbox::HasWork(Wants wants) const {
   return waiting_.stop || woken_ || waiting_.planned || !waiting_.messages.empty() ||
          !waiting_.unreachable.empty() || !waiting_.requests.empty() ||
          !waiting_.appended.empty() || !waiting_.applied.empty() ||
-         !waiting_.snapshot_events.empty() || (wants.proposals && !waiting_.proposals.empty()) ||
+         !waiting_.snapshot_events.empty() || HasProposals(wants) ||
          (wants.reads && !waiting_.reads.empty());
 }
 
@@ -144,31 +158,33 @@ void Inbox::Take(std::chrono::steady_clock::time_point deadline, Wants wants, Ba
   Fill(batch);
 }
 
-bool Inbox::HasFew() const {
-  return waiting_.messages.size() <= kFewToLend && waiting_.proposals.size() <= kFewToLend &&
-         waiting_.reads.size() <= kFewToLend;
+bool Inbox::HasFew(size_t max_proposals) const {
+  return waiting_.messages.size() <= kFewToLend && waiting_.reads.size() <= kFewToLend &&
+         (held_until_ns_ != 0 || waiting_.proposals.size() <= max_proposals);
 }
 
 void Inbox::Fill(Batch& batch) {
   woken_ = false;
+  if (held_until_ns_ != 0 && (waiting_.stop || MonotonicClock().NowNanoseconds() >= held_until_ns_))
+    held_until_ns_ = 0;
   batch.messages.swap(waiting_.messages);
   batch.unreachable.swap(waiting_.unreachable);
   batch.requests.swap(waiting_.requests);
   batch.appended.swap(waiting_.appended);
   batch.applied.swap(waiting_.applied);
   batch.snapshot_events.swap(waiting_.snapshot_events);
-  if (taker_wants_.proposals) batch.proposals.swap(waiting_.proposals);
+  if (taker_wants_.proposals && held_until_ns_ == 0) batch.proposals.swap(waiting_.proposals);
   if (taker_wants_.reads) batch.reads.swap(waiting_.reads);
   batch.planned = std::exchange(waiting_.planned, false);
   batch.stop = waiting_.stop;
   outside_.store(false, std::memory_order_relaxed);
 }
 
-bool Inbox::TryTake(Batch& batch) {
+bool Inbox::TryTake(Batch& batch, size_t max_proposals) {
   std::unique_lock lock(mutex_);
   // The one who is at work, or woken, looks into the inbox again before it waits.
   if (!taker_waits_ || !HasWork(taker_wants_)) return false;
-  if (waiting_.stop || !HasFew()) {
+  if (waiting_.stop || !HasFew(max_proposals)) {
     WakeTaker(lock);
     return false;
   }
@@ -203,7 +219,7 @@ bool Inbox::TakeMore(Wants wants, bool stay, Batch& batch) {
   CHECK(lent_) << "TakeMore without TryTake";
   taker_wants_ = wants;
   const bool more = HasWork(wants);
-  if (stay && more && !waiting_.stop && HasFew()) {
+  if (stay && more && !waiting_.stop && HasFew(kFewToLend)) {
     Fill(batch);
     return true;
   }

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
+#include <cstdint>
 #include <mutex>
 #include <vector>
 
@@ -47,6 +48,7 @@ class Inbox {
   struct Wants {
     bool proposals = true;
     bool reads = true;
+    size_t min_proposals = 1;  // fewer wake nobody, but are taken along with other work
   };
 
   explicit Inbox(Bounds bounds) : bounds_(bounds) {}
@@ -72,6 +74,9 @@ class Inbox {
   void PushApplied(ApplyTasks& tasks, Waking waking = Waking::kTaker);
   void PushPlanned(Waking waking);
   void PushSnapshotEvents(SnapshotEvents& events);
+  // Keeps proposals here, and lets them wake nobody, until PushApplied. The hold also ends once the
+  // queue is half full, and at the first proposal or take after `until_ns` of the MonotonicClock.
+  void HoldProposals(uint64_t until_ns);
   // Ends a Take although nothing has come.
   void Wake();
   // From now on proposals, reads and requests are turned away.
@@ -85,7 +90,7 @@ class Inbox {
   // brought something and can work on it at once. True: `batch` is filled, the caller is the taker
   // until TakeMore returns false. False: somebody else sees to what waits, or nothing does. Not for
   // more than kFewToLend of a kind: many are work for the taker's own thread, which is woken.
-  bool TryTake(Batch& batch);
+  bool TryTake(Batch& batch, size_t max_proposals = kFewToLend);
   // Fills `batch` again if there is more for this thread (`stay`), or ends its turn.
   bool TakeMore(Wants wants, bool stay, Batch& batch);
   static constexpr size_t kFewToLend = 64;
@@ -102,7 +107,9 @@ class Inbox {
 
  private:
   bool HasWork(Wants wants) const;
-  bool HasFew() const;
+  bool HasProposals(Wants wants) const;
+  bool IsHalfFull() const { return waiting_.proposals.size() >= bounds_.proposals / 2; }
+  bool HasFew(size_t max_proposals) const;
   bool HasNoRoomForMessages() const;
   void Fill(Batch& batch);
   void WakeTaker(std::unique_lock<std::mutex>& lock);
@@ -116,6 +123,7 @@ class Inbox {
   bool woken_ = false;
   bool taker_waits_ = false;  // and nobody has woken it yet
   Wants taker_wants_;
+  uint64_t held_until_ns_ = 0;    // 0: proposals are not held
   bool lent_ = false;             // between TryTake and the end of that turn
   bool deadline_passed_ = false;  // meanwhile, for the taker
 

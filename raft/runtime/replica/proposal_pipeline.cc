@@ -16,6 +16,8 @@ constexpr size_t kMaxRequestsPerEntry = 1024;
 
 // Where commits take longer, the network is what they wait for, and one more costs it nothing.
 constexpr uint64_t kQuickCommitNs = 2'000'000;
+// A slower state machine gains more by working while the next entry is replicated.
+constexpr uint64_t kQuickApplyNs = 250'000;
 
 }  // namespace
 
@@ -47,6 +49,7 @@ void ProposalPipeline::Run(const ApplyState& state) {
   FollowLeadership();
   if (!led_term_.has_value()) RefuseBacklog();
   if (has_plan() && IsOvertaken()) DiscardPlannedState();
+  gathers_until_ns_ = ComputeGatherDeadline(state);
   do {
     if (task_state_ == TaskState::kDone) FinishTask();
   } while (task_state_ == TaskState::kIdle && StartNextTask(state));
@@ -89,8 +92,11 @@ bool ProposalPipeline::IsOvertaken() const {
 memory::Pooled<ProposalBatch> ProposalPipeline::TakeBatchOf(EntryId entry) {
   if (pending_.empty()) return {};
   if (pending_.front()->entry != entry) return {};
-  const uint64_t now_ns = latencies_.NowNanoseconds();
-  commit_ns_ = now_ns - std::min(now_ns, pending_.front()->proposed_ns);
+  committed_at_ns_ = latencies_.NowNanoseconds();
+  const uint64_t took_ns =
+      committed_at_ns_ - std::min(committed_at_ns_, pending_.front()->proposed_ns);
+  // It rises slowly, so that one slow write is not taken for a distant peer.
+  commit_ns_ = commit_ns_ == 0 ? took_ns : std::min(took_ns, commit_ns_ + commit_ns_ / 8);
   return pending_.pop_front();
 }
 
@@ -146,6 +152,7 @@ void ProposalPipeline::StartPlan() {
   const size_t end = std::min(backlog_.size(), backlog_done_ + kMaxRequestsPerEntry);
   task_.requests.clear();
   for (size_t i = backlog_done_; i < end; ++i) task_.requests.push_back(backlog_[i]->request);
+  if (unplanned_of_wave_ == 0) unplanned_of_wave_ = newest_wave_ = task_.requests.size();
   plan_begun_ns_ = latencies_.NowNanoseconds();
   StartTask(PlanTask::Kind::kPlan);
 }
@@ -166,11 +173,23 @@ void ProposalPipeline::FinishTask() {
   task_state_ = TaskState::kIdle;
 }
 
+// Many callers propose again as soon as they are answered. If the first of them got an entry of its
+// own, they would take turns in two waves from then on, at twice the writes and messages. Stages
+// with threads of their own are there to overlap, so they do not wait for each other.
+uint64_t ProposalPipeline::ComputeGatherDeadline(const ApplyState& state) {
+  if (!led_term_.has_value() || state.waiting_bytes == 0) return 0;
+  if (config_.async_planning || config_.async_tasks) return 0;
+  if (commit_ns_ > kQuickCommitNs || state_machine_ns_ > kQuickApplyNs) return 0;
+  const uint64_t deadline_ns = committed_at_ns_ + kQuickCommitNs;
+  return latencies_.NowNanoseconds() < deadline_ns ? deadline_ns : 0;
+}
+
 // While as many are on their way as wait, those that wait are joined by others: fewer entries mean
-// fewer syncs and messages for each proposal.
+// fewer syncs and messages for each proposal. The entries of one wave share those too.
 bool ProposalPipeline::IsGathering() const {
-  if (pending_.empty() || commit_ns_ > kQuickCommitNs) return false;
-  return waiting() < newest_entry_proposals_;
+  if (pending_.empty() && gathers_until_ns_ == 0) return false;
+  if (unplanned_of_wave_ > 0 || commit_ns_ > kQuickCommitNs) return false;
+  return waiting() < newest_wave_;
 }
 
 // What is planned must also be appended, so everything that could fail is looked at before.
@@ -199,8 +218,8 @@ void ProposalPipeline::ProposeEntry() {
   absl::StatusOr<EntryId> entry = node_.Propose(std::move(payload));
   CHECK(entry.ok()) << "the room was there before planning: " << entry.status();
   batch->entry = *entry;
-  newest_entry_proposals_ = batch->proposals.size();
-  proposals_ += newest_entry_proposals_;
+  unplanned_of_wave_ -= std::min(unplanned_of_wave_, batch->proposals.size());
+  proposals_ += batch->proposals.size();
   ++entries_;
   pending_.push_back(std::move(batch));
 }
@@ -226,6 +245,7 @@ void ProposalPipeline::RefuseBacklog() {
   if (has_plan() && refused_.empty()) refused_.swap(backlog_);
   backlog_.clear();
   backlog_done_ = 0;
+  unplanned_of_wave_ = 0;
 }
 
 }  // namespace blixard::raft

@@ -30,6 +30,11 @@ class ProposalPipeline {
 
   // Whether it can do something with proposals: plan them, or refuse them because another leads.
   bool wants_proposals() const;
+  // How many more it needs before it would do so.
+  size_t min_proposals() const { return IsGathering() ? newest_wave_ - waiting() : 1; }
+  // Unless it is 0, proposals are about to be answered, and their callers' next ones are worth
+  // waiting for until this time. As of the latest Run.
+  uint64_t gathers_until_ns() const { return gathers_until_ns_; }
 
   // Takes proposals; `proposals` comes back empty, with its capacity.
   void Take(std::vector<memory::Pooled<RaftProposal>>& proposals);
@@ -46,6 +51,8 @@ class ProposalPipeline {
 
   // The proposals of a committed entry; empty if they were not proposed here, or were ended.
   memory::Pooled<ProposalBatch> TakeBatchOf(EntryId entry);
+  // Tells how long the state machine took for the latest task.
+  void OnApplied(uint64_t state_machine_ns) { state_machine_ns_ = state_machine_ns; }
 
   // With async_planning: the task that Run has started, once; otherwise null. The caller has it
   // executed and then calls OnTaskDone. At most one task is in flight.
@@ -80,6 +87,7 @@ class ProposalPipeline {
   void StartTask(PlanTask::Kind kind);
   void FinishTask();
   size_t waiting() const { return backlog_.size() - backlog_done_; }
+  uint64_t ComputeGatherDeadline(const ApplyState& state);
   bool IsGathering() const;
   bool HasRoomForAnEntry(const ApplyState& state);
   void ProposeEntry();
@@ -99,9 +107,15 @@ class ProposalPipeline {
   std::vector<memory::Pooled<RaftProposal>> backlog_;  // taken from the inbox
   size_t backlog_done_ = 0;                            // of it, already proposed
   Fifo<memory::Pooled<ProposalBatch>> pending_;        // proposed, not yet committed; by index
-  size_t newest_entry_proposals_ = 0;                  // of pending_
-  uint64_t commit_ns_ = 0;                             // that the latest of them took
   memory::Pooled<ProposalBatch> next_batch_;           // for the entry planned next
+
+  // A wave is the proposals that have gathered together. It may need several entries.
+  size_t newest_wave_ = 0;
+  size_t unplanned_of_wave_ = 0;
+  uint64_t commit_ns_ = 0;  // that the quicker of the recent entries took
+  uint64_t committed_at_ns_ = 0;
+  uint64_t state_machine_ns_ = 0;
+  uint64_t gathers_until_ns_ = 0;
 
   PlanTask task_;
   TaskState task_state_ = TaskState::kIdle;

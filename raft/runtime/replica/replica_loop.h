@@ -104,8 +104,13 @@ class ReplicaLoop {
 
   // What Round can do something with.
   Inbox::Wants wants() const {
-    return {.proposals = pipeline_.wants_proposals(), .reads = reads_.wants_reads()};
+    return {.proposals = pipeline_.wants_proposals(),
+            .reads = reads_.wants_reads(),
+            .min_proposals = pipeline_.min_proposals()};
   }
+  // As ProposalPipeline::gathers_until_ns, for Inbox::HoldProposals while applies() are executed.
+  uint64_t gathers_until_ns() const { return pipeline_.gathers_until_ns(); }
+  bool has_reads() const { return reads_.size() > 0; }
 
   // Ends everything that was taken and is not in applies(): proposals that did not enter the log
   // and reads are refused, the others are unknown; a term that is planned for ends, and leadership

@@ -57,6 +57,7 @@ void ReplicaLoop::CompleteAppend(AppendTask& task) {
 void ReplicaLoop::CompleteApply(ApplyTask& task) {
   unapplied_bytes_ -= task.payload_bytes;
   applied_ = task.applied;
+  pipeline_.OnApplied(task.state_machine_ns);
   for (const ApplyItem& item : task.items) {
     if (item.entry.type != EntryType::kConfiguration) continue;
     const Configuration now = node_->ApplyConfigurationChange(item.entry);

@@ -115,6 +115,16 @@ void RunningReplica::ReturnFromLane(Push push) {
   if (config_.async_tasks) CarryOut();
 }
 
+// A leader's apply thread that has nothing else to do proposes what its answers have brought.
+void RunningReplica::ReturnApplies(ApplyTasks& tasks) {
+  const auto push = [&](Inbox::Waking waking) { inbox_.PushApplied(tasks, waking); };
+  if (config_.async_tasks || shared_ != nullptr || leader() != config_.id ||
+      apply_lane_.has_queued())
+    return ReturnFromLane(push);
+  push(Inbox::Waking::kNobody);
+  CarryOutAfterApply();
+}
+
 RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& parts,
                                std::unique_ptr<RawNode> node,
                                std::function<void(const absl::Status&)> on_failure,
@@ -152,10 +162,7 @@ RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& 
             const ReplicaDuty duty = BeginApplyDuty();
             for (std::unique_ptr<ApplyTask>& task : tasks) applier_.Run(*task);
           },
-          [this](ApplyTasks& tasks) {
-            ReturnFromLane([&](Inbox::Waking waking) { inbox_.PushApplied(tasks, waking); });
-          },
-          PoolOf(&SharedRuntime::apply)),
+          [this](ApplyTasks& tasks) { ReturnApplies(tasks); }, PoolOf(&SharedRuntime::apply)),
       plan_lane_(MakePlanLane(parts.planner)),
       saver_lane_(parts.snapshots == nullptr
                       ? nullptr
@@ -315,7 +322,7 @@ absl::Status RunningReplica::RunUntilStop() {
   while (true) {
     inbox_.Take(ticks_.next(), loop_.wants(), batch);
     // Also when a round of another thread failed: what came since has to be answered.
-    RunRound(batch);
+    RunRound(batch, Runner::kOwnThread);
     if (failure_.ok()) failure_ = TendAfterTick();
     if (!failure_.ok()) return failure_;
     background_.WakeIfWanted();

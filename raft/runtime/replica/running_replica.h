@@ -3,6 +3,7 @@
 #define BLIXARD_RAFT_RUNTIME_REPLICA_RUNNING_REPLICA_H_
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -96,6 +97,9 @@ class RunningReplica final : public Replica {
   void AwaitHandOver(std::chrono::steady_clock::time_point since);
 
  private:
+  // The thread that runs a round. Any other one may be a transport's.
+  enum class Runner { kOwnThread, kApplyThread, kOther };
+
   RunningReplica(const ReplicaConfig& config, const ReplicaParts& parts,
                  std::unique_ptr<RawNode> node, std::function<void(const absl::Status&)> on_failure,
                  SharedRuntime* shared);
@@ -114,14 +118,19 @@ class RunningReplica final : public Replica {
   absl::Status RunUntilStop();
   void Finish();
   absl::Status TendAfterTick();
-  void RunTurn(int max_rounds);
+  void CarryOutAfterApply();
+  void RunTurn(int max_rounds, Runner runner = Runner::kOther);
   Inbox::Waking WhomToWake() const;
-  void RunRound(Inbox::Batch& batch);
-  bool Dispatch(Inbox::Batch& batch);
+  void RunRound(Inbox::Batch& batch, Runner runner);
+  bool Dispatch(Inbox::Batch& batch, Runner runner);
+  bool MayWriteInline(Runner runner);
+  bool MayDelayApplies();
+  void DispatchApplies(Inbox::Batch& batch);
   void DispatchPlan();
   void DispatchSnapshots();
   template <class Push>
   void ReturnFromLane(Push push);
+  void ReturnApplies(ApplyTasks& tasks);
   std::unique_ptr<TaskLane<PlanTask*>> MakePlanLane(Planner& planner);
   std::unique_ptr<SnapshotCourier> MakeCourier(const ReplicaParts& parts);
   void SaveSnapshots(SnapshotTasks& tasks);
@@ -169,6 +178,9 @@ class RunningReplica final : public Replica {
   absl::Status failure_;
   Inbox::Batch lent_batch_;
   std::vector<PlanTask*> plans_;  // reused to submit the task
+  bool delays_applies_ = false;   // in this round
+  bool has_delayed_applies_ = false;
+  std::chrono::steady_clock::time_point apply_lane_woken_at_;
 
   std::atomic<uint64_t> leader_{0};              // written after every round
   std::atomic<uint64_t> origin_;                 // likewise

@@ -20,6 +20,9 @@ constexpr size_t kAloneEntries = 4;
 constexpr int kMaxLentRounds = 4;
 constexpr size_t kMaxLentBytes = 64 << 10;  // of the entries of a message or a write
 
+// A busy follower wakes its apply thread at most this often.
+constexpr auto kFollowerApplyInterval = std::chrono::milliseconds(2);
+
 // For whom this thread gathers what it brings.
 thread_local const RunningReplica* gathering_replica = nullptr;
 
@@ -40,11 +43,10 @@ bool IsQuick(const ApplyTasks& tasks, bool at_any_size) {
   return at_any_size || (are_few && bytes <= kAloneBytes);
 }
 
-// A leader's sockets do not take more than this at once, and the rest needs the transport's thread.
-bool IsSmall(const AppendTasks& tasks) {
+size_t PayloadBytes(const AppendTasks& tasks) {
   size_t bytes = 0;
   for (const std::unique_ptr<AppendTask>& task : tasks) bytes += PayloadBytes(task->entries);
-  return bytes <= kMaxLentBytes;
+  return bytes;
 }
 
 }  // namespace
@@ -66,27 +68,34 @@ void RunningReplica::CarryOut() {
   if (inbox_.TryTake(lent_batch_)) RunTurn(kMaxLentRounds);
 }
 
-void RunningReplica::RunTurn(int max_rounds) {
+void RunningReplica::CarryOutAfterApply() {
+  if (inbox_.TryTake(lent_batch_, config_.max_queued_proposals))
+    RunTurn(kMaxLentRounds, Runner::kApplyThread);
+}
+
+void RunningReplica::RunTurn(int max_rounds, Runner runner) {
   const ReplicaDuty duty(this, ReplicaDuty::Kind::kProtocol,
                          shared_ != nullptr ? &shared_->spare_protocol_threads : nullptr);
   int rounds = 0;
   do {
-    RunRound(lent_batch_);
+    RunRound(lent_batch_, runner);
     if (shared_ != nullptr && failure_.ok()) failure_ = TendAfterTick();
     background_.WakeIfWanted();
     AnswerStatus();
     if (!failure_.ok()) failure_job_ ? failure_job_->Wake() : inbox_.Wake();  // either ends it
+    if (runner == Runner::kApplyThread && apply_lane_.has_queued()) rounds = max_rounds;
   } while (inbox_.TakeMore(loop_.wants(), failure_.ok() && ++rounds < max_rounds, lent_batch_));
 }
 
 // The clock is read after the batch was taken: a lease that holds at that moment answers its reads
 // rightly, however long this thread is held up afterwards.
-void RunningReplica::RunRound(Inbox::Batch& batch) {
+void RunningReplica::RunRound(Inbox::Batch& batch, Runner runner) {
   const TickCounter::Passed passed = ticks_.CountUntil(Clock::now());
   const bool stops = prepares_to_stop_.load();
   if (stops) loop_.succession().PrepareToStop();
   failure_ = loop_.Round(batch, passed.ticks, passed.missed);
-  while (failure_.ok() && Dispatch(batch)) failure_ = loop_.Round(batch, 0);
+  delays_applies_ = MayDelayApplies();
+  while (failure_.ok() && Dispatch(batch, runner)) failure_ = loop_.Round(batch, 0);
   Publish();
   if (stops && !loop_.succession().is_handing_over()) is_ready_to_stop_.store(true);
 }
@@ -101,39 +110,65 @@ void RunningReplica::Publish() {
 }
 
 // Executes what the loop submitted, or has it executed. True when `batch` holds completions.
-bool RunningReplica::Dispatch(Inbox::Batch& batch) {
+bool RunningReplica::Dispatch(Inbox::Batch& batch, Runner runner) {
   DispatchPlan();
-  const bool may_inline = !config_.async_tasks;
   AppendTasks& appends = loop_.appends();
   if (!appends.empty()) {
     const auto write = [this](AppendTasks& tasks) {
       return !log_is_given_up_ && writer_.Write(tasks) == LogWriter::Outcome::kDone;
     };
-    const bool is_spared = !inbox_.busy() && loop_.appends_are_alone() && writer_.is_quick();
-    const bool holds_up_sends = loop_.node().role() == Role::kLeader && !IsSmall(appends);
-    if (may_inline && is_spared && !holds_up_sends && storage_lane_.TryRunHere(appends, write)) {
+    if (MayWriteInline(runner) && storage_lane_.TryRunHere(appends, write)) {
       batch.appended.swap(appends);
     } else {
       storage_lane_.Submit(appends);
     }
   }
-  ApplyTasks& applies = loop_.applies();
-  if (!applies.empty()) {
-    const auto apply = [this](ApplyTasks& tasks) {
-      for (std::unique_ptr<ApplyTask>& task : tasks) applier_.Run(*task);
-      return true;
-    };
-    // While other work waits, the lane's thread applies in parallel with it.
-    const bool at_any_size = config_.inline_applies && !inbox_.busy();
-    if (may_inline && IsQuick(applies, at_any_size) && loop_.applies_are_alone() &&
-        apply_lane_.TryRunHere(applies, apply)) {
-      batch.applied.swap(applies);
-    } else {
-      apply_lane_.Submit(applies);
-    }
+  if (!loop_.applies().empty()) DispatchApplies(batch);
+  if (!delays_applies_ && std::exchange(has_delayed_applies_, false)) {
+    apply_lane_.Wake();
+    apply_lane_woken_at_ = Clock::now();
   }
   DispatchSnapshots();
   return !batch.appended.empty() || !batch.applied.empty();
+}
+
+bool RunningReplica::MayWriteInline(Runner runner) {
+  if (config_.async_tasks || inbox_.busy()) return false;
+  if (!loop_.appends_are_alone() || !writer_.is_quick()) return false;
+  if (runner == Runner::kApplyThread && apply_lane_.has_queued()) return false;
+  if (loop_.node().role() != Role::kLeader) return true;
+  // A leader's sockets do not take more than kMaxLentBytes at once, and the rest needs the
+  // transport's thread.
+  const size_t bytes = PayloadBytes(loop_.appends());
+  const bool holds_up_others = runner == Runner::kOther || !loop_.applies().empty();
+  return bytes <= kMaxLentBytes || (!holds_up_others && bytes <= config_.max_append_bytes);
+}
+
+// A follower that has just got entries is yet to hear of their commit, so another round follows
+// within a heartbeat interval. Unless a read waits, its large applies can share that one's wake-up.
+bool RunningReplica::MayDelayApplies() {
+  const RawNode& node = loop_.node();
+  if (config_.async_tasks || node.role() != Role::kFollower || loop_.has_reads()) return false;
+  if (PayloadBytes(loop_.appends()) == 0 || node.commit_index() == node.last_index()) return false;
+  return Clock::now() < apply_lane_woken_at_ + kFollowerApplyInterval;
+}
+
+void RunningReplica::DispatchApplies(Inbox::Batch& batch) {
+  ApplyTasks& applies = loop_.applies();
+  const auto apply = [this](ApplyTasks& tasks) {
+    for (std::unique_ptr<ApplyTask>& task : tasks) applier_.Run(*task);
+    return true;
+  };
+  // While other work waits, the lane's thread applies in parallel with it.
+  const bool is_quick = IsQuick(applies, config_.inline_applies && !inbox_.busy());
+  if (is_quick) delays_applies_ = false;
+  if (!config_.async_tasks && is_quick && loop_.applies_are_alone() &&
+      apply_lane_.TryRunHere(applies, apply)) {
+    return batch.applied.swap(applies);
+  }
+  if (loop_.gathers_until_ns() != 0) inbox_.HoldProposals(loop_.gathers_until_ns());
+  apply_lane_.Enqueue(applies);
+  has_delayed_applies_ = true;
 }
 
 void RunningReplica::DispatchPlan() {

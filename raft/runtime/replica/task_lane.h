@@ -53,14 +53,19 @@ class TaskLane {
 
   // Leaves `tasks` empty, with its capacity.
   void Submit(Tasks& tasks) {
-    std::unique_lock lock(mutex_);
+    Enqueue(tasks);
+    Wake();
+  }
+
+  // The two steps of Submit, for a submitter that lets several batches share a wake-up.
+  void Enqueue(Tasks& tasks) {
+    std::lock_guard lock(mutex_);
     CHECK(!stop_) << "work after Stop";
     queue_.insert(queue_.end(), std::make_move_iterator(tasks.begin()),
                   std::make_move_iterator(tasks.end()));
     tasks.clear();
-    lock.unlock();  // the woken thread needs the lock at once
-    job_.Wake();
   }
+  void Wake() { job_.Wake(); }
 
   // For `run`, if a batch cannot be finished now. What it leaves in the batch is run again after
   // Resume or Stop, together with later tasks. Meanwhile the lane occupies no thread.
@@ -69,6 +74,11 @@ class TaskLane {
   // Cheap unless the lane has deferred.
   void Resume() {
     if (is_deferred_.load() && is_deferred_.exchange(false)) job_.Wake();
+  }
+
+  bool has_queued() {
+    std::lock_guard lock(mutex_);
+    return !queue_.empty();
   }
 
   bool is_running() {

@@ -85,7 +85,8 @@ TEST(BlockingCallsTest, LimitsEndAWait) {
   EXPECT_TRUE(absl::IsUnknown(ProposeAndWait(leader, "hello", absl::Milliseconds(20)).status()));
 }
 
-// So many callers that the replica does not wake them itself. Applies wait while `is_held_` is set.
+// So many callers that the protocol does not wake them itself. Applies wait while `is_held_` is
+// set.
 class ManyBlockingCallsTest : public ::testing::Test {
  protected:
   static constexpr size_t kCallers = 32;

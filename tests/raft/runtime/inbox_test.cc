@@ -4,6 +4,8 @@
 
 #include <atomic>
 #include <chrono>
+#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <thread>
 #include <utility>
@@ -52,6 +54,84 @@ TEST(InboxTest, ProposalsWaitUntilTheyAreWanted) {
              batch);
   EXPECT_TRUE(batch.proposals.empty());
   inbox.Take(Never(), {}, batch);
+  EXPECT_EQ(batch.proposals.size(), 1u);
+}
+
+// Of 8 proposals, with a job as its taker, so that the test can take in its place.
+class GatheringInboxTest : public ::testing::Test {
+ protected:
+  GatheringInboxTest() { inbox_.SetTaker(taker_); }
+
+  void Push(size_t proposals, uint64_t queued_ns = 0) {
+    for (size_t i = 0; i < proposals; ++i) {
+      memory::Pooled<RaftProposal> proposal = Proposal("x");
+      proposal->queued_ns = queued_ns;
+      ASSERT_EQ(inbox_.PushProposal(proposal, Inbox::Waking::kNobody), Inbox::Push::kTaken);
+    }
+  }
+
+  // Returns how many proposals a turn gets, and tells what the next one wants.
+  size_t TakeProposals(size_t min_proposals = 1) {
+    Inbox::Batch batch;
+    if (inbox_.TryTake(batch)) inbox_.TakeMore({.min_proposals = min_proposals}, false, batch);
+    return batch.proposals.size();
+  }
+
+  // Starts a turn for another reason than proposals.
+  size_t TakeWithOtherWork(size_t min_proposals = 1) {
+    inbox_.PushPlanned(Inbox::Waking::kNobody);
+    return TakeProposals(min_proposals);
+  }
+
+  Job taker_{nullptr, [] {}};
+  Inbox inbox_{{.proposals = 8, .reads = 2, .messages = 2, .requests = 2}};
+};
+
+TEST_F(GatheringInboxTest, TooFewProposalsAreNoWorkButGoAlongWithOtherWork) {
+  TakeWithOtherWork(/*min_proposals=*/3);
+  Push(2);
+  EXPECT_EQ(TakeProposals(), 0u);
+  Push(1);
+  EXPECT_EQ(TakeProposals(/*min_proposals=*/3), 3u);
+  Push(1);
+  EXPECT_EQ(TakeWithOtherWork(), 1u);
+}
+
+TEST_F(GatheringInboxTest, HeldProposalsWaitForTheApply) {
+  inbox_.HoldProposals(UINT64_MAX);
+  Push(3);
+  EXPECT_EQ(TakeWithOtherWork(), 0u);
+  ApplyTasks applied;
+  inbox_.PushApplied(applied, Inbox::Waking::kNobody);
+  EXPECT_EQ(TakeProposals(), 3u);
+}
+
+TEST_F(GatheringInboxTest, HoldEndsAtTheFirstProposalOrTakeAfterItsDeadline) {
+  inbox_.HoldProposals(100);
+  Push(1, /*queued_ns=*/99);
+  EXPECT_EQ(TakeProposals(), 0u);
+  Push(1, /*queued_ns=*/100);
+  EXPECT_EQ(TakeProposals(), 2u);
+  inbox_.HoldProposals(100);
+  Push(1);
+  EXPECT_EQ(TakeWithOtherWork(), 1u);
+}
+
+TEST_F(GatheringInboxTest, GatheringDoesNotFillTheQueue) {
+  TakeWithOtherWork(/*min_proposals=*/100);
+  inbox_.HoldProposals(UINT64_MAX);
+  Push(3);
+  EXPECT_EQ(TakeProposals(), 0u);
+  Push(1);
+  EXPECT_EQ(TakeProposals(), 4u);
+}
+
+TEST_F(GatheringInboxTest, StopEndsAHold) {
+  inbox_.HoldProposals(UINT64_MAX);
+  Push(1);
+  inbox_.Stop();
+  Inbox::Batch batch;
+  inbox_.Take(Never(), {}, batch);
   EXPECT_EQ(batch.proposals.size(), 1u);
 }
 

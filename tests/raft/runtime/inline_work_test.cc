@@ -49,8 +49,8 @@ class InlineWorkTest : public ::testing::Test, public Transport, public Stateles
     replica_ = *std::move(replica);
   }
 
-  // Sends one message of committed entries, and waits until they are applied.
-  Inline Replicate(size_t entries, size_t entry_bytes) {
+  // Sends one message, whose last `uncommitted` entries are not committed yet.
+  void Deliver(size_t entries, size_t entry_bytes, uint64_t uncommitted) {
     memory::Pooled<Message> append = AcquireMessage();
     append->type = MessageType::kAppend;
     append->cluster = kCluster;
@@ -68,10 +68,21 @@ class InlineWorkTest : public ::testing::Test, public Transport, public Stateles
       entry.payload = memory::BufferPool::Default().AcquireCopy(payload).value();
       entry.payload_crc32c = PayloadCrc32c(payload);
     }
-    append->commit = last_.index;
+    append->commit = last_.index - uncommitted;
     replica_->Deliver(std::move(append));
     replica_->CarryOut();
-    ReplicaGroup::Await([this] { return applied_ == last_.index.value; }, "the apply");
+  }
+
+  void AwaitAppliedExceptFor(uint64_t entries) {
+    ReplicaGroup::Await([&] { return applied_ == last_.index.value - entries; }, "the apply");
+  }
+
+  Replica& replica() { return *replica_; }
+
+  // Sends one message of committed entries, and waits until they are applied.
+  Inline Replicate(size_t entries, size_t entry_bytes) {
+    Deliver(entries, entry_bytes, /*uncommitted=*/0);
+    AwaitAppliedExceptFor(0);
     absl::SleepFor(absl::Milliseconds(1));  // usually enough for the replica's threads to rest
     return {.write = writer_ == std::this_thread::get_id(),
             .apply = applier_ == std::this_thread::get_id()};
@@ -122,6 +133,65 @@ TEST_F(InlineWorkTest, QuickAppliesDoNotBringALargeOneOntoTheProtocolsThread) {
 TEST_F(InlineWorkTest, TransportGoesOnReadingWhileALargeMessageIsWritten) {
   Start(/*inline_applies=*/true);
   for (int i = 0; i < 20; ++i) EXPECT_FALSE(Replicate(3, 32 << 10).write) << "message " << i;
+}
+
+// There are no ticks, so nothing else could wake the apply thread.
+TEST_F(InlineWorkTest, BusyFollowerAppliesEverythingWithTheNextMessageWithoutEntries) {
+  Start(/*inline_applies=*/false);
+  for (int burst = 0; burst < 20; ++burst) {
+    for (int i = 0; i < 4; ++i) Deliver(1, 8 << 10, /*uncommitted=*/1);
+    Deliver(0, 0, /*uncommitted=*/0);
+    AwaitAppliedExceptFor(0);
+  }
+}
+
+TEST_F(InlineWorkTest, BusyFollowerDoesNotDelayAppliesWhileAReadWaits) {
+  Start(/*inline_applies=*/false);
+  Replicate(1, 8 << 10);
+  ReadBox reads;
+  ASSERT_TRUE(replica().Read({.listener = &reads}).ok());
+  for (int i = 0; i < 50; ++i) {
+    Deliver(1, 8 << 10, /*uncommitted=*/1);
+    AwaitAppliedExceptFor(1);
+  }
+  replica().Stop();
+}
+
+// Proposes again from each answer, until `left` is used up.
+class RepeatingCaller : public ProposalListener {
+ public:
+  RepeatingCaller(Replica& replica, int proposals) : replica_(replica), left_(proposals) {}
+
+  void Propose() {
+    if (left_-- <= 0) return;
+    memory::Pooled<RaftProposal> proposal = AcquireRaftProposal();
+    proposal->request.assign(256, 'x');
+    proposal->listener = this;
+    EXPECT_TRUE(replica_.Propose(proposal).ok());
+  }
+  void OnProposalEnd(const RaftProposal& /*proposal*/, ProposalEnd end) override {
+    Propose();
+    if (end == ProposalEnd::kCommitted) ++committed_;
+  }
+  int committed() const { return committed_; }
+
+ private:
+  Replica& replica_;
+  std::atomic<int> left_;
+  std::atomic<int> committed_ = 0;
+};
+
+// There are no ticks, so a lost wake-up would leave the held proposals waiting.
+TEST(InlineLeaderWorkTest, ProposalsFromTheApplyThreadAreAllCommitted) {
+  ReplicaGroup group(ReplicaGroupOptions{
+      .size = 1, .configure = [](ReplicaConfig& config) { config.tick = absl::Hours(1); }});
+  group.Start(1);
+  group.Elect();
+  for (const int in_flight : {20, 64, 300}) {
+    RepeatingCaller caller(group.replica(1), 10 * in_flight);
+    for (int i = 0; i < in_flight; ++i) caller.Propose();
+    ReplicaGroup::Await([&] { return caller.committed() == 10 * in_flight; }, "all proposals");
+  }
 }
 
 // The transport's thread may have to send the rest of such a batch.

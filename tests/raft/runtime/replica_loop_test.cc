@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -49,8 +50,13 @@ class PlayedClock : public StageClock {
 
 class CountingMachine : public StatelessMachine {
  public:
-  void Apply(EntryId, absl::string_view, OutcomeSink&) override { ++applied_; }
+  void Apply(EntryId, absl::string_view, OutcomeSink&) override {
+    ++applied_;
+    if (on_apply) on_apply();
+  }
   size_t applied() const { return applied_; }
+
+  std::function<void()> on_apply;
 
  private:
   size_t applied_ = 0;
@@ -108,6 +114,14 @@ class ReplicaLoopTest : public ::testing::Test {
     for (size_t i = 0; i < proposals; ++i) Propose();
     EXPECT_TRUE(Round().ok());
     return loop_->Status().counters.entries_proposed;
+  }
+
+  // Leaves three proposals committed but not applied, and one that has been waiting for them.
+  uint64_t EntriesAfterCommitOfAWave() {
+    const uint64_t before = EntriesAfter(3);
+    EXPECT_EQ(EntriesAfter(1), before);
+    Store();
+    return EntriesAfter(0) - before;
   }
 
   // Stores what was submitted, as `disk` says.
@@ -207,6 +221,63 @@ TEST_F(ReplicaLoopTest, WhereCommitsAreSlowNothingWaitsForThem) {
   EXPECT_EQ(EntriesAfter(1), 4u);
   Settle();
   EXPECT_EQ(answers_.proposals.size(), 6u);
+}
+
+TEST_F(ReplicaLoopTest, OneSlowCommitDoesNotEndGatheringButManyDo) {
+  const auto commit_in = [this](uint64_t milliseconds) {
+    EntriesAfter(1);
+    clock_.Pass(milliseconds);
+    Settle();
+  };
+  commit_in(1);
+  commit_in(50);
+  EXPECT_EQ(EntriesAfter(3), 3u);
+  EXPECT_EQ(EntriesAfter(1), 3u);
+  clock_.Pass(1);
+  Settle();
+  for (int i = 0; i < 10; ++i) commit_in(50);
+  const uint64_t entries = EntriesAfter(3);
+  EXPECT_EQ(EntriesAfter(1), entries + 1);
+  Settle();
+}
+
+TEST_F(ReplicaLoopTest, EntriesOfOneWaveShareAWrite) {
+  for (int i = 0; i < 32; ++i) Propose(std::string(4096, 'x'));  // 15 fill an entry
+  EXPECT_EQ(EntriesAfter(0), 3u);
+  ASSERT_EQ(loop_->appends().size(), 1u);
+  EXPECT_EQ(loop_->appends().front()->entries.size(), 3u);
+  EXPECT_EQ(EntriesAfter(31), 3u) << "the next wave gathers until it is as large";
+  EXPECT_EQ(loop_->wants().min_proposals, 1u);
+  EXPECT_EQ(EntriesAfter(1), 4u);
+  EXPECT_EQ(loop_->wants().min_proposals, 32u);
+  Settle();
+  EXPECT_EQ(loop_->wants().min_proposals, 1u);
+}
+
+TEST_F(ReplicaLoopTest, ProposalsGatherUntilAQuickApplyHasAnswered) {
+  EXPECT_EQ(EntriesAfterCommitOfAWave(), 0u);
+  EXPECT_NE(loop_->gathers_until_ns(), 0u);
+  Apply();
+  EXPECT_EQ(EntriesAfter(1), 2u);
+  EXPECT_EQ(loop_->gathers_until_ns(), 0u);
+  Settle();
+  EXPECT_EQ(loop_->Status().counters.entries_proposed, 2u);
+  EXPECT_EQ(answers_.proposals.size(), 5u);
+}
+
+TEST_F(ReplicaLoopTest, ProposalsDoNotGatherBehindAnApplyThatHangs) {
+  EXPECT_EQ(EntriesAfterCommitOfAWave(), 0u);
+  clock_.Pass(2);
+  EXPECT_EQ(EntriesAfter(0), 2u);
+  Settle();
+}
+
+TEST_F(ReplicaLoopTest, SlowStateMachineWorksWhileTheNextEntryIsReplicated) {
+  state_machine_.on_apply = [this] { clock_.Pass(1); };
+  ProposeMany(1);
+  EXPECT_EQ(EntriesAfterCommitOfAWave(), 1u);
+  EXPECT_EQ(loop_->gathers_until_ns(), 0u);
+  Settle();
 }
 
 TEST_F(ReplicaLoopTest, FailedDiskOfTheLogEndsIt) {
