@@ -33,6 +33,7 @@ struct Options {
   int rounds = 5;
   bool quick = false;
   bool tmpfs = false;
+  bool targets_only = false;
   std::string other_build;                    // a replica_process; empty: none
   std::optional<uint64_t> spin_microseconds;  // nothing: as the transport has it
 
@@ -239,7 +240,8 @@ class Comparison {
         scratch_(fmt::format("{}/beside_c_raft.{}", options.directory, getpid())) {
     AddSide(kPeer, Side::Role::kPeer, {folder + "/c_raft_process"});
     AddSide(options.tmpfs ? "TCP, tmpfs" : "TCP", Side::Role::kPromised, {ours_, options.tcp()});
-    if (!options.tmpfs) AddSide("gRPC", Side::Role::kShown, {ours_, "grpc"});
+    if (!options.tmpfs && !options.targets_only)
+      AddSide("gRPC", Side::Role::kShown, {ours_, "grpc"});
     if (!options.other_build.empty())
       AddSide(kOtherBuild, Side::Role::kBaseline, {options.other_build, options.tcp()});
   }
@@ -251,6 +253,7 @@ class Comparison {
   // Nothing if a side failed.
   std::optional<std::vector<Result>> Run() {
     for (const Workload& workload : kWorkloads) {
+      if (options_.targets_only && TargetsOf(workload).rate == 0) continue;
       const std::optional<std::vector<Series>> all = Measure(workload);
       if (!all.has_value()) return {};
       for (const Series& series : *all) AddRows(workload, series, *all);
@@ -263,6 +266,10 @@ class Comparison {
   }
 
  private:
+  Targets TargetsOf(const Workload& workload) const {
+    return options_.tmpfs ? workload.on_tmpfs : workload.on_disk;
+  }
+
   void AddSide(const std::string& name, Side::Role role, const std::vector<std::string>& program) {
     const std::string directory = fmt::format("{}/{}", scratch_, started_sides_++);
     sides_.push_back(
@@ -329,14 +336,14 @@ class Comparison {
     return all;
   }
 
-  static void AddSeriesOfPeer(Side& side, LoadCommand command, std::vector<Series>& all) {
+  void AddSeriesOfPeer(Side& side, LoadCommand command, std::vector<Series>& all) const {
     const bool can_prepack =
         command.outstanding > 1 && command.kind == LoadCommand::Kind::kCallbacks;
     for (const size_t entries : kPeerEntriesInFlight) {
       if (command.per_second == 0 && entries > command.outstanding) break;
       command.entries = entries;
       all.push_back({.side = &side, .command = command});
-      if (!can_prepack) continue;
+      if (!can_prepack || options_.targets_only) continue;
       all.push_back({.side = &side, .command = command});
       all.back().command.kind = LoadCommand::Kind::kPrepacked;
     }
@@ -382,8 +389,7 @@ class Comparison {
           rows.push_back(RowOf(workload, metric, series, *other, 0));
       }
     };
-    Targets targets;
-    if (is_promised) targets = options_.tmpfs ? workload.on_tmpfs : workload.on_disk;
+    const Targets targets = is_promised ? TargetsOf(workload) : Targets{};
     if (workload.per_second == 0) add(kRate, targets.rate);
     if (is_promised) add(kCpu, targets.cpu);
     if (workload.per_second > 0) add(kP50, 0);
@@ -440,6 +446,7 @@ int main(int argc, char** argv) {
   app.add_option("--other-build", options.other_build,
                  "the replica_process of another commit, as a further baseline")
       ->check(CLI::ExistingFile);
+  app.add_flag("--targets-only", options.targets_only, "skip the loads and sides without a target");
   app.add_flag("--quick", options.quick, "3 rounds of 1 turn, for a first look");
   try {
     app.parse(argc, argv);

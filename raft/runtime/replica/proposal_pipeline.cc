@@ -18,6 +18,8 @@ constexpr size_t kMaxRequestsPerEntry = 1024;
 constexpr uint64_t kQuickCommitNs = 2'000'000;
 // A slower state machine gains more by working while the next entry is replicated.
 constexpr uint64_t kQuickApplyNs = 250'000;
+// So does a disk with more than this in flight, since the cost of a write then follows its size.
+constexpr uint64_t kMaxGatheredBytes = 192 << 10;
 
 }  // namespace
 
@@ -180,6 +182,8 @@ uint64_t ProposalPipeline::ComputeGatherDeadline(const ApplyState& state) {
   if (!led_term_.has_value() || state.waiting_bytes == 0) return 0;
   if (config_.async_planning || config_.async_tasks) return 0;
   if (commit_ns_ > kQuickCommitNs || state_machine_ns_ > kQuickApplyNs) return 0;
+  const uint64_t uncommitted = node_.config().max_uncommitted_bytes - node_.UncommittedBytesLeft();
+  if (uncommitted + state.waiting_bytes > kMaxGatheredBytes) return 0;
   const uint64_t deadline_ns = committed_at_ns_ + kQuickCommitNs;
   return latencies_.NowNanoseconds() < deadline_ns ? deadline_ns : 0;
 }

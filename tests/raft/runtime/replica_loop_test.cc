@@ -280,6 +280,15 @@ TEST_F(ReplicaLoopTest, SlowStateMachineWorksWhileTheNextEntryIsReplicated) {
   Settle();
 }
 
+TEST_F(ReplicaLoopTest, ProposalsDoNotGatherBehindTheApplyOfALargeWave) {
+  for (int i = 0; i < 60; ++i) Propose(std::string(4096, 'x'));
+  EXPECT_EQ(EntriesAfter(0), 4u);
+  EXPECT_EQ(EntriesAfter(1), 4u);
+  Store();
+  EXPECT_EQ(EntriesAfter(0), 5u);
+  Settle();
+}
+
 TEST_F(ReplicaLoopTest, FailedDiskOfTheLogEndsIt) {
   Propose();
   ASSERT_TRUE(Round().ok());
