@@ -16,6 +16,9 @@ constexpr size_t kMaxRequestsPerEntry = 1024;
 
 // Where commits take longer, the network is what they wait for, and one more costs it nothing.
 constexpr uint64_t kQuickCommitNs = 2'000'000;
+// Where replication takes this much longer than the local write, the link gains more by carrying
+// several entries at a time than by their merging.
+constexpr uint64_t kNearNs = 1'000'000;
 // A slower state machine gains more by working while the next entry is replicated.
 constexpr uint64_t kQuickApplyNs = 250'000;
 // So does a disk with more than this in flight, since the cost of a write then follows its size.
@@ -95,10 +98,10 @@ memory::Pooled<ProposalBatch> ProposalPipeline::TakeBatchOf(EntryId entry) {
   if (pending_.empty()) return {};
   if (pending_.front()->entry != entry) return {};
   committed_at_ns_ = latencies_.NowNanoseconds();
-  const uint64_t took_ns =
-      committed_at_ns_ - std::min(committed_at_ns_, pending_.front()->proposed_ns);
-  // It rises slowly, so that one slow write is not taken for a distant peer.
-  commit_ns_ = commit_ns_ == 0 ? took_ns : std::min(took_ns, commit_ns_ + commit_ns_ / 8);
+  commit_ns_ = committed_at_ns_ - std::min(committed_at_ns_, pending_.front()->proposed_ns);
+  // Capped, so that one slow write of a peer is not taken for distance.
+  const uint64_t sample_ns = std::min(commit_ns_ - std::min(commit_ns_, write_ns_), 2 * kNearNs);
+  distance_ns_ = (7 * distance_ns_ + sample_ns) / 8;
   return pending_.pop_front();
 }
 
@@ -181,7 +184,8 @@ void ProposalPipeline::FinishTask() {
 uint64_t ProposalPipeline::ComputeGatherDeadline(const ApplyState& state) {
   if (!led_term_.has_value() || state.waiting_bytes == 0) return 0;
   if (config_.async_planning || config_.async_tasks) return 0;
-  if (commit_ns_ > kQuickCommitNs || state_machine_ns_ > kQuickApplyNs) return 0;
+  if (commit_ns_ > kQuickCommitNs || distance_ns_ > kNearNs) return 0;
+  if (state_machine_ns_ > kQuickApplyNs) return 0;
   const uint64_t uncommitted = node_.config().max_uncommitted_bytes - node_.UncommittedBytesLeft();
   if (uncommitted + state.waiting_bytes > kMaxGatheredBytes) return 0;
   const uint64_t deadline_ns = committed_at_ns_ + kQuickCommitNs;
@@ -223,6 +227,10 @@ void ProposalPipeline::ProposeEntry() {
   CHECK(entry.ok()) << "the room was there before planning: " << entry.status();
   batch->entry = *entry;
   unplanned_of_wave_ -= std::min(unplanned_of_wave_, batch->proposals.size());
+  if (distance_ns_ > kNearNs) {  // each entry is a wave of its own
+    newest_wave_ = batch->proposals.size();
+    unplanned_of_wave_ = 0;
+  }
   proposals_ += batch->proposals.size();
   ++entries_;
   pending_.push_back(std::move(batch));

@@ -51,7 +51,8 @@ class ProposalPipeline {
 
   // The proposals of a committed entry; empty if they were not proposed here, or were ended.
   memory::Pooled<ProposalBatch> TakeBatchOf(EntryId entry);
-  // Tells how long the state machine took for the latest task.
+  // Tell how long the latest write of entries took, and the state machine for the latest task.
+  void OnWrite(uint64_t write_ns) { write_ns_ = write_ns; }
   void OnApplied(uint64_t state_machine_ns) { state_machine_ns_ = state_machine_ns; }
 
   // With async_planning: the task that Run has started, once; otherwise null. The caller has it
@@ -112,7 +113,9 @@ class ProposalPipeline {
   // A wave is the proposals that have gathered together. It may need several entries.
   size_t newest_wave_ = 0;
   size_t unplanned_of_wave_ = 0;
-  uint64_t commit_ns_ = 0;  // that the quicker of the recent entries took
+  uint64_t commit_ns_ = 0;  // that the latest entry took
+  uint64_t write_ns_ = 0;
+  uint64_t distance_ns_ = 0;  // moving average of the difference between those two
   uint64_t committed_at_ns_ = 0;
   uint64_t state_machine_ns_ = 0;
   uint64_t gathers_until_ns_ = 0;

@@ -49,7 +49,10 @@ absl::Status ReplicaLoop::Complete(Inbox::Batch& batch) {
 // The state machine is restored before the node learns that the snapshot is in, so before anything
 // behind it is applied.
 void ReplicaLoop::CompleteAppend(AppendTask& task) {
-  if (!task.entries.empty()) succession_.OnWrite(task.stored_ns - task.submitted_ns);
+  if (!task.entries.empty()) {
+    succession_.OnWrite(task.stored_ns - task.submitted_ns);
+    pipeline_.OnWrite(task.stored_ns - task.submitted_ns);
+  }
   if (task.snapshot.has_value()) SubmitRestore(*std::move(task.snapshot));
   if (task.done.sequence != 0) node_->Completed(task.done);
 }

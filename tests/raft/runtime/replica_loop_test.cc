@@ -223,21 +223,21 @@ TEST_F(ReplicaLoopTest, WhereCommitsAreSlowNothingWaitsForThem) {
   EXPECT_EQ(answers_.proposals.size(), 6u);
 }
 
-TEST_F(ReplicaLoopTest, OneSlowCommitDoesNotEndGatheringButManyDo) {
-  const auto commit_in = [this](uint64_t milliseconds) {
-    EntriesAfter(1);
-    clock_.Pass(milliseconds);
-    Settle();
+TEST_F(ReplicaLoopTest, ProposalsDoNotWaitForAnswersWhileCommitsOutlastTheLocalWrite) {
+  const auto commit = [this](bool is_write_slow) {
+    for (int i = 0; i < 20; ++i) {
+      EntriesAfter(1);
+      AppendTask& write = *loop_->appends().back();
+      clock_.Pass(2);
+      write.stored_ns = is_write_slow ? clock_.NowNanoseconds() : write.submitted_ns;
+      Settle();
+    }
   };
-  commit_in(1);
-  commit_in(50);
-  EXPECT_EQ(EntriesAfter(3), 3u);
-  EXPECT_EQ(EntriesAfter(1), 3u);
-  clock_.Pass(1);
+  commit(/*is_write_slow=*/false);
+  EXPECT_EQ(EntriesAfterCommitOfAWave(), 1u);
   Settle();
-  for (int i = 0; i < 10; ++i) commit_in(50);
-  const uint64_t entries = EntriesAfter(3);
-  EXPECT_EQ(EntriesAfter(1), entries + 1);
+  commit(/*is_write_slow=*/true);
+  EXPECT_EQ(EntriesAfterCommitOfAWave(), 0u);
   Settle();
 }
 
