@@ -13,6 +13,7 @@ from .tables import Bound, Measured, Published, Row
 ETCD = Measured("etcd 3.4", "etcd put")
 KUBERNETES = Measured("Kubernetes 1.34", "Kubernetes tuned")
 C_RAFT = Measured("C-raft 0.15", "C-raft 0.15")
+PREPACKED = Measured("pre-packed", "C-raft 0.15, pre-packed")
 BEST_FIT = Measured("best fit", "best fit")
 BEST_MOVE = Measured("best single move", "best single move")
 LRU = Measured("LRU with a mutex", "mutex LRU")
@@ -24,8 +25,9 @@ SLOWEST = Row("The slowest built-in workload", "remove + place, one_zone_worst_f
 HUAWEI = Row("VMs placed, of 4,998 in Huawei's trace C1", "VMs placed, Huawei C1", BEST_FIT)
 COMMITS = [
     Row("Raft commits over TCP, 1 in flight", "Raft commits, TCP, 1 in flight", C_RAFT),
-    Row("Raft commits over TCP, 512 in flight", "Raft commits, TCP, 512 in flight", C_RAFT),
-    Row("Their p99 latency", "Raft commits, TCP, 512 in flight, p99", C_RAFT),
+    Row("64 in flight", "Raft commits, TCP, 64 in flight", C_RAFT),
+    Row("512 in flight", "Raft commits, TCP, 512 in flight", C_RAFT),
+    Row("Their CPU time", "Raft commits, TCP, 512 in flight, CPU per commit", C_RAFT),
 ]
 POOL = Row("Acquire and release a pooled object", "pool acquire + release, 1 thread",
            Measured("mimalloc 2.0", "mimalloc"))
@@ -92,9 +94,11 @@ TABLES = {
     ],
     "raft": [
         *COMMITS,
-        Row("Raft commits over gRPC, 1 in flight", "Raft commits, gRPC, 1 in flight", C_RAFT),
-        Row("Raft commits over gRPC, 512 in flight", "Raft commits, gRPC, 512 in flight", C_RAFT),
-        Row("Their p99 latency", "Raft commits, gRPC, 512 in flight, p99", C_RAFT),
+        Row("Their p99", "Raft commits, TCP, 512 in flight, p99", C_RAFT),
+        Row("512 in flight", "Raft commits, TCP, 512 in flight", PREPACKED),
+        Row("64 threads in `ProposeAndWait`", "Raft commits, TCP, 64 blocking callers", C_RAFT),
+        Row("10,000 random arrivals/s, p50", "Raft commits, TCP, 10000 random arrivals/s, p50", C_RAFT),
+        Row("Their p99", "Raft commits, TCP, 10000 random arrivals/s, p99", C_RAFT),
         Row("p99 latency during a snapshot at 80 MiB/s", "p99 latency during a snapshot at 80 MiB/s"),
         Row("1,000 idle groups, CPU per process", "1000 groups: idle CPU per process"),
         Row("1,000 idle groups, memory per group", "1000 groups: resident memory per idle group"),
