@@ -49,7 +49,8 @@ class FormatTest(unittest.TestCase):
 
     def test_shows_a_new_row_as_far_as_it_was_measured(self) -> None:
         row = Row("A", "a", Measured("Y", "y"), is_new=True)
-        self.assertEqual(first_row(row, result("a", "x"), result("a", "y")), "| A | 1.50 µs | 0.900–2 | Y: 6 µs | 4.00 |")
+        self.assertEqual(first_row(row, result("a", "x"), result("a", "y")),
+                         "| A | 1.50 µs | 0.900–2 | Y: 6 µs | 4.00 |")
         self.assertEqual(first_row(row, result("a", "x")), "| A | 1.50 µs | 0.900–2 |")
         self.assertNotIn("| A |", table([row, Row("B", "b")], [Run("abc", "m", [result("b")])]))
 
