@@ -11,11 +11,7 @@ constinit std::mutex registry_mutex;
 constinit CacheRegistration* first_cache = nullptr;
 
 // ForEachCache takes each cache's mutex under this one, so a fork must lock them in that order.
-[[gnu::constructor(kForkHoldsRegistry)]] void HoldOverForks() {
-  HandleForks({.before = [] { registry_mutex.lock(); },
-               .in_parent = [] { registry_mutex.unlock(); },
-               .in_child = [] { registry_mutex.unlock(); }});
-}
+[[gnu::constructor(kForkHoldsRegistry)]] void HoldOverForks() { LockOverForks<registry_mutex>(); }
 
 }  // namespace
 

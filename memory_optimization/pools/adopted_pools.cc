@@ -1,73 +1,48 @@
 #include "memory_optimization/pools/adopted_pools.h"
 
 #include <mutex>
+#include <utility>
 
 #include "memory_optimization/threads/held_over_fork.h"
 
 namespace blixard::memory {
-namespace internal {
-
-class AdoptedPools {
- public:
-  void Add(AdoptedPool* pool) {
-    const std::lock_guard lock(mutex_);
-    pool->next_ = first_;
-    first_ = pool;
-  }
-
-  // Their destructors run without the lock: they may end other pools.
-  size_t Reclaim() {
-    AdoptedPool* empty = nullptr;
-    const size_t left = Separate(empty);
-    while (empty != nullptr) {
-      AdoptedPool* next = empty->next_;
-      delete empty;
-      empty = next;
-    }
-    return left;
-  }
-
- private:
-  size_t Separate(AdoptedPool*& empty) {
-    const std::lock_guard lock(mutex_);
-    size_t left = 0;
-    for (AdoptedPool** link = &first_; *link != nullptr;) {
-      AdoptedPool* pool = *link;
-      if (pool->IsInUse()) {
-        ++left;
-        link = &pool->next_;
-      } else {
-        *link = pool->next_;
-        pool->next_ = empty;
-        empty = pool;
-      }
-    }
-    return left;
-  }
-
-  [[gnu::constructor(kForkHoldsAdoptedPools)]] static void HoldOverForks();
-
-  std::mutex mutex_;
-  AdoptedPool* first_ = nullptr;
-};
-
 namespace {
 
+using internal::AdoptedPool;
+
 // Trivially destructible: usable from static destructors.
-constinit AdoptedPools adopted_pools;
+constinit std::mutex adopted_mutex;
+constinit AdoptedPool* first_adopted = nullptr;
+
+[[gnu::constructor(internal::kForkHoldsAdoptedPools)]] void HoldAdoptedOverForks() {
+  internal::LockOverForks<adopted_mutex>();
+}
 
 }  // namespace
 
-void AdoptedPools::HoldOverForks() {
-  HandleForks({.before = [] { adopted_pools.mutex_.lock(); },
-               .in_parent = [] { adopted_pools.mutex_.unlock(); },
-               .in_child = [] { adopted_pools.mutex_.unlock(); }});
+void internal::AdoptPool(AdoptedPool* pool) {
+  const std::lock_guard lock(adopted_mutex);
+  pool->next_adopted = std::exchange(first_adopted, pool);
 }
 
-void AdoptPool(AdoptedPool* pool) { adopted_pools.Add(pool); }
-
-}  // namespace internal
-
-size_t ReclaimAdoptedPools() { return internal::adopted_pools.Reclaim(); }
+size_t ReclaimAdoptedPools() {
+  AdoptedPool* empty = nullptr;
+  size_t left = 0;
+  std::unique_lock lock(adopted_mutex);
+  for (AdoptedPool** link = &first_adopted; *link != nullptr;) {
+    AdoptedPool* pool = *link;
+    if (pool->IsInUse()) {
+      ++left;
+      link = &pool->next_adopted;
+    } else {
+      *link = pool->next_adopted;
+      pool->next_adopted = empty;
+      empty = pool;
+    }
+  }
+  lock.unlock();  // their destructors may end other pools
+  while (empty != nullptr) delete std::exchange(empty, empty->next_adopted);
+  return left;
+}
 
 }  // namespace blixard::memory

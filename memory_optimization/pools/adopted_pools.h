@@ -18,9 +18,7 @@ class AdoptedPool {
   virtual ~AdoptedPool() = default;
   virtual bool IsInUse() const = 0;
 
- private:
-  friend class AdoptedPools;
-  AdoptedPool* next_ = nullptr;
+  AdoptedPool* next_adopted = nullptr;
 };
 
 // Takes ownership. Allocates nothing.

@@ -23,11 +23,7 @@ constexpr size_t kSmallestTable = 64;
 // Orders the death of depots with the exit of threads. Taken before any depot's mutex.
 constinit std::mutex lifetime_mutex;
 
-[[gnu::constructor(kForkHoldsThreads)]] void HoldOverFork() {
-  HandleForks({.before = [] { lifetime_mutex.lock(); },
-               .in_parent = [] { lifetime_mutex.unlock(); },
-               .in_child = [] { lifetime_mutex.unlock(); }});
-}
+[[gnu::constructor(kForkHoldsThreads)]] void HoldOverFork() { LockOverForks<lifetime_mutex>(); }
 
 // Set by the janitor: destructors that run after it still may use pools.
 constinit thread_local bool this_thread_has_left = false;
