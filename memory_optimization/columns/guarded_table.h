@@ -166,6 +166,11 @@ class GuardedTable : private Table {
   // Maps only. A key that is present is found without building anything.
   template <class Key = key_type, class... Args>
   std::pair<iterator, bool> try_emplace(Key&& key, Args&&... args) {
+    if constexpr (IsBuiltFromScalars<Key, Args...>()) {
+      // One probe. The arguments are copied, as dropping tombstones moves what they may refer to.
+      if (!IsFull(size(), capacity())) [[likely]]
+        return Table::try_emplace(key_type(key), std::decay_t<Args>(args)...);
+    }
     if (const iterator found = find(key); found != end()) return {found, false};
     return insert(Element(std::piecewise_construct, std::forward_as_tuple(std::forward<Key>(key)),
                           std::forward_as_tuple(std::forward<Args>(args)...)));
@@ -211,6 +216,15 @@ class GuardedTable : private Table {
   static constexpr bool IsKeyAndValue() {
     return kIsMap && sizeof...(Rest) == 1 && std::is_same_v<std::decay_t<Key>, key_type>;
   }
+  // Whether Abseil may build the element in place, from copies, because nothing can throw.
+  template <class Key, class... Args>
+  static constexpr bool IsBuiltFromScalars() {
+    using Value = typename Table::mapped_type;
+    return std::is_same_v<std::decay_t<Key>, key_type> &&
+           std::is_trivially_copy_constructible_v<key_type> &&
+           std::is_nothrow_constructible_v<Value, Args...> &&
+           ((std::is_scalar_v<Value> && std::is_scalar_v<std::decay_t<Args>>) && ...);
+  }
 
   template <class Holder>
   static const key_type& KeyOf(const Holder& holder) {
@@ -227,17 +241,12 @@ class GuardedTable : private Table {
     }
   }
 
-  // Whether Abseil might grow a table of this capacity for one element more. Small tables have no
-  // tombstones and grow when full (those of 7, on some machines, at 6); others rid themselves of
-  // tombstones in place up to 25/32.
-  static bool IsFull(size_t elements, size_t slots) {
-    if (slots < 7) return elements >= slots;
-    if (slots == 7) return elements >= 6;
-    return elements > slots / 32 * 25 + slots % 32 * 25 / 32;
-  }
+  // Whether Abseil might grow a table of this capacity for one element more. Up to 25/32, it drops
+  // tombstones in place. Tables of 1, 3 and 7 slots have none, and take 1, 3 and at least 6.
+  static bool IsFull(size_t elements, size_t slots) { return 32 * elements >= 25 * slots; }
 
   static size_t CapacityFor(size_t elements) {
-    constexpr size_t kMost = PTRDIFF_MAX / (sizeof(value_type) + 1) / 4;
+    constexpr size_t kMost = PTRDIFF_MAX / (sizeof(value_type) + 1) / 64;
     // More than there can be: std::allocator says so as the standard wants it, std::bad_alloc.
     if (elements > kMost) static_cast<void>(std::allocator<value_type>().allocate(SIZE_MAX));
     size_t slots = 0;

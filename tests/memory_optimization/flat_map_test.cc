@@ -76,6 +76,21 @@ TEST(FlatMapTest, AgreesWithStdMapOnRandomOperations) {
   EXPECT_EQ((std::map<uint64_t, uint64_t>(map.begin(), map.end())), model);
 }
 
+// The erasures leave tombstones, which an insertion drops by moving elements.
+TEST(FlatMapTest, ArgumentsMayReferToElements) {
+  constexpr uint64_t kSize = 99;
+  FlatMap<uint64_t, uint64_t> map(kSize + 1);
+  for (uint64_t key = 0; key < kSize; ++key) map[key] = key + 1;
+  for (uint64_t key = kSize; key < 20'000; ++key) {
+    const uint64_t& stored = map.at(key - 1);
+    const auto [element, is_new] = map.try_emplace(stored, stored);
+    ASSERT_TRUE(is_new);
+    ASSERT_EQ(element->first, key);
+    ASSERT_EQ(element->second++, key);
+    map.erase(key - kSize);
+  }
+}
+
 TEST(FlatMapTest, CopiesAreEqualAndTheirOwn) {
   FlatMap<std::string, int> ports = {{"web", 80}, {"db", 5432}};
   FlatMap<std::string, int> copy = ports;
