@@ -26,6 +26,7 @@ struct AllocationSite {
   uint64_t frees = 0;
   uint64_t freed_bytes = 0;
   Lifetimes lifetimes = {};
+  bool truncated = false;  // the stack had more frames than SiteOptions::max_frames
 
   uint64_t temporary() const { return lifetimes[0]; }
   int64_t live() const { return static_cast<int64_t>(allocations - frees); }
@@ -50,10 +51,11 @@ struct AllocationReport {
 AllocationReport CollectAllocationReport();
 
 // Live, peak and temporary in a few lines, then a table of the sites with the most bytes and their
-// stacks. `max_sites`: 0 for all.
+// stacks, each frame as "name module+0xOFFSET". `max_sites`: 0 for all.
 std::string ToText(const AllocationReport& report, size_t max_sites = 20);
 
-// {"tracking": ..., "totals": {...}, "sites": [{"frames": [{"address": ..., "symbol": ...}], ...}]}
+// {"tracking": ..., "totals": {...}, "sites": [{"frames": [{"address": ..., "symbol": ...,
+// "module": PATH, "offset": ...}], "truncated": false, ...}]}. An unknown module is "".
 std::string ToJson(const AllocationReport& report);
 
 // "main;Serve;Parse 4096": a line per stack, outermost first, and its bytes. What flamegraph.pl,

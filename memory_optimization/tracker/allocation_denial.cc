@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cstdlib>
 #include <iterator>
 
@@ -21,18 +22,10 @@ void Write(std::string_view text) {
   }
 }
 
-std::string_view Decimal(uint64_t value, char (&text)[24]) {
-  char* at = std::end(text);
-  do {
-    *--at = static_cast<char>('0' + value % 10);
-  } while ((value /= 10) != 0);
-  return {at, static_cast<size_t>(std::end(text) - at)};
-}
-
 [[noreturn]] void Abort(std::string_view scope, size_t size, const uintptr_t* frames, int depth) {
   char number[24];
   Write("allocation of ");
-  Write(Decimal(size, number));
+  Write({number, std::to_chars(number, std::end(number), size).ptr});
   Write(" bytes denied in \"");
   Write(scope);
   Write("\" at\n");

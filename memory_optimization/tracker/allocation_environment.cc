@@ -12,6 +12,7 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,6 +26,7 @@
 #include "memory_optimization/allocation_report.h"
 #include "memory_optimization/allocation_switch.h"
 #include "memory_optimization/tracker/allocation_flame_graph.h"
+#include "memory_optimization/tracker/allocation_symbols.h"
 
 namespace blixard::memory {
 namespace {
@@ -60,19 +62,13 @@ absl::Status Track(absl::string_view setting) {
   return absl::InvalidArgumentError("want 0, 1, off, counts, sampled or all");
 }
 
-std::string ProgramName() {
-  char path[4096];
-  const ssize_t length = readlink("/proc/self/exe", path, sizeof(path));
-  const absl::string_view whole(path, length > 0 ? static_cast<size_t>(length) : 0);
-  return std::string(whole.substr(whole.rfind('/') + 1));
-}
-
 std::string Format(absl::string_view format, const AllocationReport& report) {
   if (format == "text") return ToText(report);
   if (format == "json") return ToJson(report);
   if (format == "folded") return ToFoldedStacks(report);
   if (format == "pprof") return ToHeapProfile(report);
-  return ToFlameGraph(report, absl::StrCat("Allocations of ", ProgramName()));
+  return ToFlameGraph(report,
+                      absl::StrCat("Allocations of ", basename(internal::ProgramPath().c_str())));
 }
 
 bool IsFormat(absl::string_view format) {

@@ -32,13 +32,15 @@ void Add(const internal::SiteCounts& counts, AllocationSite& site) {
 // report allocates anything, so it does not list itself.
 class SiteSums {
  public:
-  SiteSums() {
+  explicit SiteSums(const internal::Sites& table) {
     if (sums_ == nullptr) throw std::bad_alloc();
-    internal::ForEachRecord([this](const internal::ThreadRecord& record) {
-      const auto* book = record.published_sites.load(std::memory_order_acquire);
-      for (uint32_t i = 0; book != nullptr && i < internal::kMaxSites; ++i)
-        Add(book->counts[i], sums_[i]);
-    });
+    for (uint32_t i = 0; i < internal::kMaxSites; ++i) {
+      if (i != internal::kNoSite && !table.Visit(i, [](uintptr_t) {})) continue;
+      internal::ForEachRecord([this, i](const internal::ThreadRecord& record) {
+        const auto* book = record.published_sites.load(std::memory_order_acquire);
+        if (book != nullptr) Add(book->counts[i], sums_[i]);
+      });
+    }
   }
   ~SiteSums() { internal::UnmapPages(sums_, kBytes); }
   SiteSums(const SiteSums&) = delete;
@@ -50,8 +52,6 @@ class SiteSums {
   static constexpr size_t kBytes = internal::kMaxSites * sizeof(internal::SiteCounts);
 
   static void Add(const internal::SiteCounts& counts, internal::SiteCounts& sum) {
-    const auto is_zero = [](const auto& count) { return Read(count) == 0; };
-    if (is_zero(counts.allocations) && std::ranges::all_of(counts.lifetimes, is_zero)) return;
     internal::Bump(sum.allocations, Read(counts.allocations));
     internal::Bump(sum.bytes, Read(counts.bytes));
     internal::Bump(sum.freed_bytes, Read(counts.freed_bytes));
@@ -65,7 +65,7 @@ class SiteSums {
 
 // Twins in the table of sites are joined by their frames.
 std::vector<AllocationSite> CollectSites(const internal::Sites& table) {
-  const SiteSums sums;
+  const SiteSums sums(table);
   std::map<std::vector<uintptr_t>, AllocationSite> by_frames;
   for (uint32_t i = 0; i < internal::kMaxSites; ++i) {
     std::vector<uintptr_t> frames;
@@ -74,7 +74,8 @@ std::vector<AllocationSite> CollectSites(const internal::Sites& table) {
   }
   std::vector<AllocationSite> sites;
   for (auto& [frames, site] : by_frames) {
-    site.frames = frames;
+    site.truncated = !frames.empty() && frames.back() == internal::kTruncated;
+    site.frames.assign(frames.begin(), frames.end() - (site.truncated ? 1 : 0));
     if (site.allocations != 0) sites.push_back(std::move(site));
   }
   return sites;

@@ -48,8 +48,11 @@ void AppendSite(const AllocationSite& site, internal::Symbols& symbols, std::str
   absl::StrAppendFormat(&text, "%12d %14d %10d %14d %11d\n", site.allocations, site.bytes,
                         site.live(), site.live_bytes(), site.temporary());
   for (const uintptr_t frame : site.frames) {
-    absl::StrAppend(&text, "        ", symbols.Of(frame), "\n");
+    const internal::CodeLocation& location = symbols.Locate(frame);
+    const std::string name = location.has_name() ? location.symbol + " " : "";
+    absl::StrAppend(&text, "        ", name, location.label, "\n");
   }
+  if (site.truncated) absl::StrAppend(&text, "        (stack truncated)\n");
   if (site.frames.empty()) absl::StrAppend(&text, "        (call site not known)\n");
 }
 
@@ -68,14 +71,18 @@ std::string ListOf(const Lifetimes& lifetimes) {
 std::string JsonOf(const AllocationSite& site, internal::Symbols& symbols) {
   std::string frames;
   for (const uintptr_t frame : site.frames) {
+    const internal::CodeLocation& location = symbols.Locate(frame);
     absl::StrAppend(&frames, frames.empty() ? "" : ", ", "{\"address\": \"0x", absl::Hex(frame),
-                    "\", \"symbol\": ", Quoted(symbols.Of(frame)), "}");
+                    "\", \"symbol\": ", Quoted(location.symbol),
+                    ", \"module\": ", Quoted(location.module), ", \"offset\": \"0x",
+                    absl::Hex(location.offset), "\"}");
   }
   return absl::StrCat("{\"allocations\": ", site.allocations, ", \"bytes\": ", site.bytes,
                       ", \"frees\": ", site.frees, ", \"live\": ", site.live(),
                       ", \"live_bytes\": ", site.live_bytes(),
                       ", \"temporary\": ", site.temporary(),
-                      ", \"lifetimes\": ", ListOf(site.lifetimes), ", \"frames\": [", frames, "]}");
+                      ", \"lifetimes\": ", ListOf(site.lifetimes), ", \"frames\": [", frames,
+                      "], \"truncated\": ", site.truncated ? "true" : "false", "}");
 }
 
 std::string Objects(int64_t live, int64_t live_bytes, uint64_t allocations, uint64_t bytes) {

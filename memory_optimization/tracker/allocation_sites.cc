@@ -57,9 +57,10 @@ SiteBook* OpenBook(ThreadRecord& record) {
 
 // The index of the calling stack in the table of sites.
 uint32_t FindSite(const void* frame, UnwindCache* cache) {
-  uintptr_t frames[kMaxSiteFrames];
-  const int depth =
-      CaptureStack(frame, frames, site_settings.max_frames.load(std::memory_order_relaxed), cache);
+  uintptr_t frames[kMaxSiteFrames + 1];
+  const int max_frames = site_settings.max_frames.load(std::memory_order_relaxed);
+  const int depth = CaptureStack(frame, frames, max_frames + 1, cache);
+  frames[max_frames] = kTruncated;
   uint64_t hash = 0;
   for (int i = 0; i < depth; ++i) hash = (hash + frames[i]) * 0x9e3779b97f4a7c15;
   const uint32_t site =

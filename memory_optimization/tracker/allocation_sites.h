@@ -19,7 +19,8 @@
 namespace blixard::memory::internal {
 
 inline constexpr uint32_t kMaxSites = 32 * 1024;
-using Sites = SiteTable<kMaxSites, kMaxSiteFrames>;
+inline constexpr uintptr_t kTruncated = 0;  // follows the frames of a stack that had more
+using Sites = SiteTable<kMaxSites, kMaxSiteFrames + 1>;
 
 // How long blocks lived, in allocations that the same thread made meanwhile: [0] none (a
 // temporary), [i] up to 4^i - 1, [kLongLived] more, [kFreedElsewhere] freed by another thread.

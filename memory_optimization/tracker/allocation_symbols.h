@@ -17,17 +17,30 @@ void DescribeAddress(uintptr_t return_address, char* text, size_t capacity);
 // The same as a string.
 std::string SymbolOf(uintptr_t return_address);
 
-// The same for many addresses, most of which come again.
+std::string ProgramPath();  // empty without /proc
+
+// A return address, as the process is mapped now.
+struct CodeLocation {
+  std::string symbol = {};  // from SymbolOf
+  std::string module = {};  // the path of the program or shared object; empty: not known
+  uintptr_t offset = 0;     // of the call in the module, as addr2line takes it
+  std::string label = {};   // "libc.so.6+0x27249", or the address without a module
+
+  bool has_name() const { return !symbol.starts_with("0x"); }
+};
+
+// Looks up each address once.
 class Symbols {
  public:
+  const CodeLocation& Locate(uintptr_t return_address);
+  // The function's name, or else the label.
   const std::string& Of(uintptr_t return_address) {
-    std::string& name = names_[return_address];
-    if (name.empty()) name = SymbolOf(return_address);
-    return name;
+    const CodeLocation& location = Locate(return_address);
+    return location.has_name() ? location.symbol : location.label;
   }
 
  private:
-  std::map<uintptr_t, std::string> names_;
+  std::map<uintptr_t, CodeLocation> locations_;
 };
 
 }  // namespace blixard::memory::internal

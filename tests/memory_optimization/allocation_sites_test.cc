@@ -1,5 +1,7 @@
 // Built with the hook: what call sites allocate, hold and free. One process per kind of tracking
 // would be cleaner than one for all; that they may follow one another is part of the promise.
+#include <dlfcn.h>
+#include <elf.h>
 #include <gtest/gtest.h>
 #include <stdlib.h>
 
@@ -7,10 +9,12 @@
 #include <atomic>
 #include <cmath>
 #include <cstdint>
+#include <filesystem>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "memory_optimization/allocation_report.h"
 #include "memory_optimization/allocation_switch.h"
 #include "memory_optimization/allocation_tracker.h"
@@ -42,6 +46,7 @@ BLIXARD_SITE(SiteOfThreads)
 BLIXARD_SITE(SiteOfSmallSamples)
 BLIXARD_SITE(SiteOfLargeSamples)
 BLIXARD_SITE(SiteOfFailures)
+BLIXARD_SITE(SiteOfTruncation)
 #undef BLIXARD_SITE
 
 [[gnu::noinline]] void* SiteOfRealloc(void* block, size_t size) {
@@ -104,6 +109,57 @@ TEST_F(AllocationSitesTest, TheStackLeadsToTheTest) {
     found = true;
   }
   EXPECT_TRUE(found);
+}
+
+TEST_F(AllocationSitesTest, AStackIsMarkedOnlyIfItHadMoreFrames) {
+  size_t size = 0;  // tells the sites apart
+  const auto record = [&size](int max_frames) {
+    Track(AllocationTracking::kAllSites, {.max_frames = max_frames});
+    size = 2 * size + 1000;
+    std::thread([&size] { ::operator delete(SiteOfTruncation(size)); }).join();
+    AllocationReport report = CollectAllocationReport();
+    std::erase_if(report.sites, [&size](const AllocationSite& site) {
+      return site.bytes < size || site.frames.empty() ||
+             internal::SymbolOf(site.frames[0]).find("SiteOfTruncation") == std::string::npos;
+    });
+    return report;
+  };
+  const auto depth = static_cast<int>(record(kMaxSiteFrames).sites.at(0).frames.size());
+  for (const int max_frames : {depth, depth - 1, 1}) {
+    const AllocationReport report = record(max_frames);
+    const bool is_cut = max_frames < depth;
+    ASSERT_EQ(report.sites.size(), 1u);
+    EXPECT_EQ(std::ssize(report.sites[0].frames), max_frames);
+    EXPECT_EQ(ToText(report).ends_with("(stack truncated)\n"), is_cut) << ToText(report);
+    EXPECT_NE(ToJson(report).find(is_cut ? "\"truncated\": true" : "\"truncated\": false"),
+              std::string::npos);
+  }
+}
+
+TEST_F(AllocationSitesTest, AFrameHasItsModuleAndTheOffsetOfItsCall) {
+  const auto function = reinterpret_cast<uintptr_t>(&SiteOfTruncation);
+  Dl_info program;
+  ASSERT_NE(dladdr(reinterpret_cast<void*>(function), &program), 0);
+  const auto base = reinterpret_cast<uintptr_t>(program.dli_fbase);
+  const bool is_relocated = static_cast<const Elf64_Ehdr*>(program.dli_fbase)->e_type == ET_DYN;
+  const auto offset = [&](uintptr_t call) {
+    return absl::StrCat("0x", absl::Hex(call - (is_relocated ? base : 0)));
+  };
+  const std::string module = std::filesystem::read_symlink("/proc/self/exe").filename();
+  const uintptr_t unnamed = base + 32;  // in the ELF header
+  const AllocationReport report = {
+      .sites = {{.frames = {function + 5, unnamed + 1, 0x10}, .bytes = 8}}};
+  const std::string name = internal::SymbolOf(function + 5);
+  const auto expect = [](const std::string& text, const auto&... parts) {
+    EXPECT_NE(text.find(absl::StrCat(parts...)), std::string::npos) << text;
+  };
+  expect(ToText(report), name, " ", module, "+", offset(function + 4), "\n        ", module, "+",
+         offset(unnamed), "\n        0x10\n");
+  expect(ToJson(report), module, "\", \"offset\": \"", offset(function + 4), "\"}");
+  expect(ToJson(report), "\"symbol\": \"0x", absl::Hex(unnamed + 1), "\"");
+  expect(ToJson(report), R"("symbol": "0x10", "module": "")");
+  EXPECT_EQ(ToFoldedStacks(report),
+            absl::StrCat("0x10;", module, "+", offset(unnamed), ";", name, " 8\n"));
 }
 
 TEST_F(AllocationSitesTest, ATemporaryIsFreedBeforeTheNextAllocation) {
