@@ -1,8 +1,9 @@
-// The cache people write first: one std::mutex, a hash map, a list in the order of use. The peer of
-// ArcCache.
+// The baseline of ArcCache: one std::mutex, a hash map, and a list in the order of use. Like
+// ArcCache, it loads outside its lock, once per key. Unlike it, it does not handle a failed load.
 #ifndef BLIXARD_BENCH_MEMORY_OPTIMIZATION_MUTEX_LRU_H_
 #define BLIXARD_BENCH_MEMORY_OPTIMIZATION_MUTEX_LRU_H_
 
+#include <condition_variable>
 #include <cstddef>
 #include <list>
 #include <memory>
@@ -18,22 +19,30 @@ class MutexLru {
  public:
   explicit MutexLru(size_t max_entries) : max_entries_(max_entries) {}
 
-  // The value is shared, because it may be evicted while the caller uses it. `factory` runs under
-  // the lock, so a miss takes the lock once.
+  // The value is shared, because it may be evicted while the caller uses it.
   template <class Key, class Factory>
   std::shared_ptr<const V> GetOrCreate(const Key& key, Factory factory) {
-    const std::lock_guard lock(mutex_);
-    if (const auto found = places_.find(key); found != places_.end()) {
-      order_.splice(order_.begin(), order_, found->second);
-      return order_.front().second;
+    std::unique_lock lock(mutex_);
+    for (auto found = places_.find(key); found != places_.end(); found = places_.find(key)) {
+      if (found->second->second != nullptr) {
+        order_.splice(order_.begin(), order_, found->second);
+        return order_.front().second;
+      }
+      loaded_.wait(lock);
     }
-    order_.emplace_front(key, std::make_shared<const V>(factory()));
-    places_.emplace(key, order_.begin());
+    const auto place = loading_.emplace(loading_.end(), key, nullptr);
+    places_.emplace(key, place);
+    lock.unlock();
+    auto value = std::make_shared<const V>(factory());
+    lock.lock();
+    place->second = value;
+    order_.splice(order_.begin(), loading_, place);
     if (order_.size() > max_entries_) {
       places_.erase(order_.back().first);
       order_.pop_back();
     }
-    return order_.front().second;
+    loaded_.notify_all();
+    return value;
   }
 
  private:
@@ -41,7 +50,9 @@ class MutexLru {
 
   const size_t max_entries_;
   std::mutex mutex_;
-  Order order_;  // last used first
+  std::condition_variable loaded_;
+  Order order_;    // last used first
+  Order loading_;  // without values
   absl::flat_hash_map<K, typename Order::iterator> places_;
 };
 

@@ -6,6 +6,9 @@
 // guard of it holds. The reader announces in its slot, then looks at the cell again. The evictor
 // takes the entry out of the cell, then looks at the slots. All four accesses are sequentially
 // consistent, so the reader sees the change or the evictor sees the slot.
+//
+// The evictor looks only at the slots of listed readers. It unlists one by the same protocol, with
+// the reader's `is_listed` in place of the cell.
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_CACHE_ARC_CACHE_PIN_PROTOCOL_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_CACHE_ARC_CACHE_PIN_PROTOCOL_H_
 
@@ -26,7 +29,8 @@ struct PinOrders {
   static constexpr std::memory_order kLook = std::memory_order_seq_cst;
   static constexpr std::memory_order kUnpin = std::memory_order_release;
   static constexpr std::memory_order kPublish = std::memory_order_release;
-  static constexpr bool kLooksAgain = true;  // the reader, after its announcement
+  static constexpr bool kLooksAgain = true;      // the reader, after its announcement
+  static constexpr bool kLooksAtListing = true;  // likewise
 };
 
 // Stateless. All words are Atomics::Atomic<uint64_t>; 0 is "empty" in cells and in slots.
@@ -38,10 +42,13 @@ struct PinProtocol {
   static bool IsEmpty(const Word& slot) { return slot.load(Orders::kFindSlot) == 0; }
 
   // Reader, owner of the empty `slot`: `cell` was just seen to hold `seen`, which names what `pin`
-  // names. True: that entry stays until Unpin. False: the cell changed, the slot is empty again.
-  static bool TryPin(Word& slot, const Word& cell, uint64_t seen, uint64_t pin) {
+  // names. True: that entry stays until Unpin. False: the cell changed or the reader is not listed;
+  // the slot is empty again.
+  static bool TryPin(Word& slot, const Word& is_listed, const Word& cell, uint64_t seen,
+                     uint64_t pin) {
     slot.store(pin, Orders::kAnnounce);
-    if (!Orders::kLooksAgain || cell.load(Orders::kLook) == seen) [[likely]] {
+    if ((!Orders::kLooksAgain || cell.load(Orders::kLook) == seen) &&
+        (!Orders::kLooksAtListing || is_listed.load(Orders::kLook) != 0)) [[likely]] {
       return true;
     }
     Unpin(slot);
@@ -58,6 +65,16 @@ struct PinProtocol {
 
   // Evictor: a hidden entry is free of lock-free pins once no slot shows it.
   static uint64_t Look(const Word& slot) { return slot.load(Orders::kLook); }
+
+  // Writers.
+  static void List(Word& is_listed) { is_listed.store(1, std::memory_order_relaxed); }
+  // `has_pins` looks at the reader's slots. False: the reader stays listed.
+  static bool TryUnlist(Word& is_listed, auto has_pins) {
+    Hide(is_listed, 0);
+    if (!has_pins()) return true;
+    List(is_listed);
+    return false;
+  }
 };
 
 }  // namespace blixard::memory::internal

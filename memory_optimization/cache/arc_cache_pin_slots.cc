@@ -1,5 +1,6 @@
 #include "memory_optimization/cache/arc_cache_pin_slots.h"
 
+#include <bit>
 #include <new>
 
 namespace blixard::memory::internal {
@@ -9,6 +10,7 @@ BLIXARD_FAST_TLS constinit thread_local PinBlock* this_thread_pin_block = nullpt
 namespace {
 
 constinit std::atomic<PinBlock*> first_block = nullptr;
+constinit std::atomic<uint32_t> next_number = PinBlock::kFirstGroup;
 constinit thread_local bool this_thread_has_left = false;
 
 // Gives the block to the next thread that asks. Slots of guards that are still out stay taken.
@@ -34,23 +36,14 @@ PinBlock* Adopt() {
   return nullptr;
 }
 
-void Number(PinBlock& block, const PinBlock* before) {
-  block.group = before == nullptr ? 0 : before->group;
-  block.place_in_group = before == nullptr ? 0 : before->place_in_group + 1;
-  if (block.place_in_group < PinBlock::kFirstGroup << block.group) return;
-  ++block.group;
-  block.place_in_group = 0;
-}
-
 PinBlock* Create() {
   PinBlock* block = new (std::nothrow) PinBlock;
   if (block == nullptr) return nullptr;
-  PinBlock* first = first_block.load(std::memory_order_acquire);
-  do {
-    block->next = first;
-    Number(*block, first);
-  } while (!first_block.compare_exchange_weak(first, block, std::memory_order_seq_cst,
-                                              std::memory_order_acquire));
+  const uint32_t number = next_number.fetch_add(1, std::memory_order_relaxed);
+  block->group = std::bit_width(number / PinBlock::kFirstGroup) - 1;
+  block->place_in_group = number - std::bit_floor(number);
+  while (!first_block.compare_exchange_weak(block->next, block, std::memory_order_acq_rel)) {
+  }
   return block;
 }
 
@@ -74,7 +67,5 @@ PinBlock* FindOrAdoptPinBlock() {
   this_thread_pin_block = block != nullptr ? block : Create();
   return this_thread_pin_block;
 }
-
-const PinBlock* FirstPinBlock() { return first_block.load(std::memory_order_seq_cst); }
 
 }  // namespace blixard::memory::internal

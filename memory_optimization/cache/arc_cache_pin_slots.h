@@ -17,7 +17,7 @@ namespace blixard::memory::internal {
 using PinWord = PinProtocol<>::Word;
 
 // What a slot holds: the entry's address, which fits 48 bits, below the number of its cache. The
-// number lets a cache count its own guards without touching what a slot points to.
+// number lets a cache find its own guards without touching what a slot points to.
 inline constexpr int kEntryBits = 48;
 inline constexpr uint64_t kEntryMask = (uint64_t{1} << kEntryBits) - 1;
 
@@ -53,9 +53,6 @@ BLIXARD_FAST_TLS extern constinit thread_local PinBlock* this_thread_pin_block;
 
 // Makes or adopts the calling thread's block. Null: no memory, or the thread is ending. O(threads).
 PinBlock* FindOrAdoptPinBlock();
-
-// Newest first; ends in null.
-const PinBlock* FirstPinBlock();
 
 }  // namespace blixard::memory::internal
 

@@ -32,7 +32,8 @@ struct alignas(kCacheLinePairBytes) Magazine {
   // Under the depot's mutex.
   MagazineDepot* depot = nullptr;     // constant
   Magazine* next_of_depot = nullptr;  // constant: a magazine dies with its depot
-  uint32_t quota = 0;                 // items it may hold; 0: no owner
+  Magazine* next_with_quota = nullptr;
+  uint32_t quota = 0;  // items it may hold
 
   // Under lifetime_mutex (thread_magazines.cc): its place in its thread's table; null: no owner.
   Magazine** entry = nullptr;
@@ -83,7 +84,7 @@ class ThreadMagazines {
   // The depot dies: no thread has a magazine of it from now on.
   static void ReleaseNumber(size_t number, Magazine* first_of_depot);
 
-  // Null when the thread is past its janitor, the depot has none to give, or there is no memory.
+  // Null when the thread is past its janitor, the depot has no magazines, or there is no memory.
   static Magazine* FindOrRegister(MagazineDepot& depot);
 
  private:

@@ -6,6 +6,8 @@
 #include <new>
 #include <utility>
 
+#include "memory_optimization/threads/atomics.h"
+
 namespace blixard::memory {
 
 using internal::Magazine;
@@ -28,6 +30,13 @@ void Pause() {
 // A waiter looks again this often: a put under way when it began to wait may have been missed.
 constexpr std::chrono::milliseconds kLookAgain(1);
 
+// A thread is idle if it misses this many visits of the others. They also share the barrier's cost.
+constexpr int kVisitsPerReclaim = 256;
+
+// A first quota is one part in this many of max_idle, so a pool without that bound needs no
+// warm-up.
+constexpr size_t kFirstQuotaShare = 1024;
+
 }  // namespace
 
 MagazineDepot::MagazineDepot(const MagazineDepotOptions& options)
@@ -41,7 +50,7 @@ MagazineDepot::~MagazineDepot() {
   {
     const auto lock = Lock();
     while (Magazine* magazine = magazines_) {
-      SettleOwn(magazine);
+      magazine->slots.Settle();
       PushColdest(magazine->slots, magazine->slots.stacked());
       magazines_ = magazine->next_of_depot;
       delete magazine;
@@ -53,7 +62,6 @@ MagazineDepot::~MagazineDepot() {
 MagazineDepot::Grant MagazineDepot::TakeFromDepot(CallSite site) {
   Magazine* own = ThreadMagazines::FindOrRegister(*this);
   auto lock = Lock();
-  NotePeak();
   if (void* item = SettleOwn(own); item != nullptr) return {.item = item};
   Grant grant = TryGrant(own, site);
   if (grant.is_empty() && options_.on_exhausted == OnExhausted::kWait) grant = Wait(lock, site);
@@ -65,23 +73,10 @@ void MagazineDepot::PutIntoDepot(void* item) {
   Magazine* own = ThreadMagazines::FindOrRegister(*this);
   {
     const auto lock = Lock();
-    NotePeak();
     SettleOwn(own, item);
     if (Keep(item, own)) return;
   }
-  options_.dispose(item, options_.context);  // still counted, so that its owner stays
-  const auto lock = Lock();
-  --items_;
-  ++dropped_;
-  returned_.notify_one();  // a waiter may build in its place
-}
-
-void MagazineDepot::PutFromElsewhereIntoDepot(void* item) {
-  {
-    const auto lock = Lock();
-    ++from_elsewhere_;
-  }
-  PutIntoDepot(item);
+  Discard(item);
 }
 
 void MagazineDepot::RefuseBuild() {
@@ -109,12 +104,12 @@ bool MagazineDepot::AddIdle(void* item, size_t limit) {
 }
 
 void MagazineDepot::Discard(void* item) {
-  options_.dispose(item, options_.context);
+  options_.dispose(item, options_.context);  // still counted, so that its owner stays
   const auto lock = Lock();
   NotePeak();
   --items_;
   ++dropped_;
-  returned_.notify_one();
+  returned_.notify_one();  // a waiter may build in its place
 }
 
 size_t MagazineDepot::Shrink(size_t max_items, size_t min_items) {
@@ -171,7 +166,7 @@ PoolStats MagazineDepot::Stats() const {
                   .exhausted = exhausted_,
                   .grown = grown_,
                   .dropped = dropped_,
-                  .returned_elsewhere = from_elsewhere_};
+                  .returned_elsewhere = from_elsewhere_.load(std::memory_order_relaxed)};
   for (const Magazine* m = magazines_; m != nullptr; m = m->next_of_depot) {
     stats.idle += m->slots.idle();
     stats.acquired += m->slots.taken();
@@ -191,13 +186,9 @@ size_t MagazineDepot::CountItems() const {
 
 Magazine* MagazineDepot::Register() {
   const auto lock = Lock();
-  NotePeak();
-  // Magazines may take half of what may be idle: the sum of all stays within max_idle.
-  const size_t reservable = options_.max_idle / 2 - reserved_;
-  const size_t quota = std::min({options_.magazine_items, reservable, size_t{Magazine::kCapacity}});
-  if (quota == 0) return nullptr;
+  if (FreeQuota() == 0) visits_ = kVisitsPerReclaim;  // the newcomer gets its share at once
   Magazine* magazine = magazines_;
-  while (magazine != nullptr && magazine->quota != 0) magazine = magazine->next_of_depot;
+  while (magazine != nullptr && magazine->entry != nullptr) magazine = magazine->next_of_depot;
   if (magazine == nullptr) {
     magazine = new (std::nothrow) Magazine;
     if (magazine == nullptr) return nullptr;
@@ -205,24 +196,17 @@ Magazine* MagazineDepot::Register() {
     magazine->next_of_depot = magazines_;
     magazines_ = magazine;
   }
-  magazine->quota = static_cast<uint32_t>(quota);
-  reserved_ += quota;
-  magazine->slots.SetCapacity(magazine->quota);
-  const size_t depot_limit = options_.max_idle - reserved_ + extra_idle_;
-  for (size_t i = 0; i < quota && idle_.size() > depot_limit; ++i) magazine->slots.Push(PopIdle());
-  LeaveOwn(magazine);
-  magazine->thread.store(internal::ThisThread(), std::memory_order_relaxed);
   return magazine;
 }
 
 void MagazineDepot::Unregister(Magazine* magazine) {
   const auto lock = Lock();
   NotePeak();
-  SettleOwn(magazine);
+  magazine->slots.Settle();
   PushColdest(magazine->slots, magazine->slots.stacked());
-  magazine->slots.MarkLowest();
-  reserved_ -= magazine->quota;
-  magazine->quota = 0;
+  Magazine** link = &with_quota_;
+  while (*link != nullptr && *link != magazine) link = &(*link)->next_with_quota;
+  if (*link != nullptr) RevokeQuota(*link);
   magazine->thread.store(nullptr, std::memory_order_relaxed);
   if (waiters_ > 0) returned_.notify_all();
 }
@@ -265,20 +249,55 @@ MagazineDepot::Grant MagazineDepot::Wait(std::unique_lock<std::mutex>& lock, Cal
 
 // What every visit of a magazine's owner does first.
 void* MagazineDepot::SettleOwn(Magazine* own, const void* returning) {
+  NotePeak();
   if (own == nullptr) return nullptr;
   void* item = own->slots.Settle();
   CHECK(returning == nullptr || own->slots.top() != returning)
       << "pool \"" << options_.name << "\": double release, object " << returning;
   own->slots.MarkLowest();
-  if (own->quota != 0 && waiters_ == 0) {
-    own->thread.store(internal::ThisThread(), std::memory_order_relaxed);
-  }
+  own->slots.SetCapacity(own->quota);
+  if (waiters_ == 0) own->thread.store(internal::ThisThread(), std::memory_order_relaxed);
+  if (++visits_ >= kVisitsPerReclaim) ReclaimQuotas(*own);
   return item;
 }
 
-// What it does last: `lowest` tells about the idle items from here on.
-void MagazineDepot::LeaveOwn(Magazine* own) {
-  if (own != nullptr) own->slots.MarkLowest();
+// Doubles the quota if it can. The depot gives up as much room, so the total stays within max_idle.
+void MagazineDepot::Widen(Magazine& own) {
+  const size_t most = std::min<size_t>(options_.magazine_items, Magazine::kCapacity);
+  const size_t wanted = std::max<size_t>({1, own.quota, options_.max_idle / kFirstQuotaShare});
+  const size_t added = std::min({wanted, most - own.quota, FreeQuota(), DepotRoom()});
+  if (added == 0) return;
+  if (own.quota == 0) own.next_with_quota = std::exchange(with_quota_, &own);
+  own.quota += static_cast<uint32_t>(added);
+  own.slots.SetCapacity(own.quota);
+  reserved_ += added;
+  --visits_;  // or threads that come back would make each other look idle for ever
+}
+
+// From idle threads and, if no quota is free, from those with over twice the caller's.
+void MagazineDepot::ReclaimQuotas(const Magazine& own) {
+  visits_ = 0;
+  bool has_closed = false;
+  for (Magazine* m = with_quota_; m != nullptr; m = m->next_with_quota) {
+    const bool has_too_much = FreeQuota() == 0 && m->quota > 2 * own.quota + 1;
+    if (m == &own || !(m->slots.HasRested() || has_too_much)) continue;
+    m->slots.Close();
+    has_closed = true;
+  }
+  if (!has_closed || !MachineAtomics::BarrierOnEveryThread()) return;
+  for (Magazine** link = &with_quota_; *link != nullptr;) {
+    if ((*link)->slots.TryDrain([this](void* item) { PushIdle(item); })) {
+      RevokeQuota(*link);
+    } else {
+      link = &(*link)->next_with_quota;
+    }
+  }
+}
+
+// Takes the empty magazine that `link` points to out of `with_quota_`.
+void MagazineDepot::RevokeQuota(Magazine*& link) {
+  reserved_ -= std::exchange(link->quota, 0);
+  link = link->next_with_quota;
 }
 
 size_t MagazineDepot::DepotRoom() const {
@@ -310,7 +329,7 @@ uint64_t MagazineDepot::ComputePeak() const {
   const uint64_t outside = items_ - idle_.size();
   if (outside <= peak_) return peak_;  // spares a cache miss in every other thread's magazine
   uint64_t in_magazines = 0;
-  for (const Magazine* m = magazines_; m != nullptr; m = m->next_of_depot) {
+  for (const Magazine* m = with_quota_; m != nullptr; m = m->next_with_quota) {
     in_magazines += m->slots.lowest();
   }
   return std::max(peak_, outside - std::min(outside, in_magazines));
@@ -323,34 +342,36 @@ void* MagazineDepot::TakeIdle(Magazine* own) {
     if (item != nullptr && own != nullptr) Refill(*own);
   }
   if (item != nullptr) ++taken_;
-  LeaveOwn(own);
+  if (own != nullptr) own->slots.MarkLowest();
   return item;
 }
 
 // Half a magazine, the warmest on top.
 void MagazineDepot::Refill(Magazine& own) {
-  const size_t count = std::min<size_t>(own.slots.capacity() / 2, idle_.size());
+  Widen(own);
+  const size_t count = std::min<size_t>(own.quota / 2, idle_.size());
   own.slots.PushAll(idle_.data() + idle_.size() - count, static_cast<uint32_t>(count));
   idle_.resize(idle_.size() - count);
 }
 
 // A full magazine moves its colder half to the depot first. False: magazine and depot are full.
 bool MagazineDepot::Keep(void* item, Magazine* own) {
-  if (own == nullptr || waiters_ > 0) {
+  if (own != nullptr && own->slots.stacked() >= own->quota) Widen(*own);
+  if (own == nullptr || own->quota == 0 || waiters_ > 0) {
     if (DepotRoom() == 0 && waiters_ == 0) return false;
     PushIdle(item);
     if (waiters_ > 0) returned_.notify_one();
     return true;
   }
   const uint32_t stacked = own->slots.stacked();
-  if (stacked >= own->slots.capacity()) {
+  if (stacked >= own->quota) {
     const size_t room = DepotRoom();
     if (room == 0) return false;
     const size_t half = std::min<size_t>((stacked + 1) / 2, room);
     PushColdest(own->slots, static_cast<uint32_t>(half));
   }
   own->slots.Push(item);
-  LeaveOwn(own);
+  own->slots.MarkLowest();
   return true;
 }
 
@@ -364,7 +385,7 @@ MagazineDepot::Grant MagazineDepot::GrantBuild(CallSite site) {
 
 // From the first other thread that has some.
 void MagazineDepot::StealFromOthers(const Magazine* own, size_t max_items) {
-  for (Magazine* m = magazines_; m != nullptr; m = m->next_of_depot) {
+  for (Magazine* m = with_quota_; m != nullptr; m = m->next_with_quota) {
     if (m == own || m->slots.idle() == 0 || !m->slots.Shut()) continue;
     if (m->slots.Steal(max_items, [this](void* item) { PushIdle(item); }) > 0) return;
   }
@@ -372,7 +393,7 @@ void MagazineDepot::StealFromOthers(const Magazine* own, size_t max_items) {
 
 // Somebody waits: whoever puts next comes to the depot with it.
 void MagazineDepot::DivertPuts() {
-  for (Magazine* m = magazines_; m != nullptr; m = m->next_of_depot) {
+  for (Magazine* m = with_quota_; m != nullptr; m = m->next_with_quota) {
     m->thread.store(nullptr, std::memory_order_relaxed);
   }
 }
@@ -383,7 +404,7 @@ void MagazineDepot::ForgetOtherThreads() {
   if (std::exchange(waiters_, 0) > 0) new (&returned_) std::condition_variable;
   const Magazine* own = FindOwnMagazine();
   for (Magazine* m = magazines_; m != nullptr; m = m->next_of_depot) {
-    if (m == own || m->quota == 0) continue;
+    if (m == own || m->entry == nullptr) continue;
     m->entry = nullptr;
     Unregister(m);
   }

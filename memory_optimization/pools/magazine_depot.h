@@ -5,10 +5,15 @@
 // Last in, first out on every level, so that the warmest item is checked out first. Items idle in
 // other threads' magazines are not lost: at the bound they are stolen back, so a caller is refused
 // only when `max_items` are really in use.
+//
+// A magazine's quota grows on demand, and all quotas together are at most half of `max_idle`. The
+// depot reclaims the quota and the items of an idle thread, and ignores it until it comes back. So
+// a thread locks on every call only while more than `max_idle` / 2 threads are active.
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_POOLS_MAGAZINE_DEPOT_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_POOLS_MAGAZINE_DEPOT_H_
 
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
@@ -84,8 +89,10 @@ class MagazineDepot {
   // Of an item that another thread acquired.
   void PutFromElsewhere(void* item) {
     Magazine* own = FindOwnMagazine();
-    if (!own->IsOfThisThread()) [[unlikely]]
-      return PutFromElsewhereIntoDepot(item);
+    if (!own->IsOfThisThread()) [[unlikely]] {
+      from_elsewhere_.fetch_add(1, std::memory_order_relaxed);
+      return PutIntoDepot(item);
+    }
     own->from_elsewhere.store(own->from_elsewhere.load(std::memory_order_relaxed) + 1,
                               std::memory_order_relaxed);
     if (!own->slots.TryPut(item)) [[unlikely]]
@@ -129,11 +136,9 @@ class MagazineDepot {
   friend class internal::ThreadMagazines;
   using Slots = decltype(Magazine::slots);
 
-  // Called by ThreadMagazines, under its lock. Null: nothing to give, or no memory for it.
+  // Called by ThreadMagazines, under its lock. Null: no memory.
   Magazine* Register();
   void Unregister(Magazine* magazine);
-
-  void PutFromElsewhereIntoDepot(void* item);
 
   bool DisposeAbove(size_t extra_idle);
   std::unique_lock<std::mutex> Lock() const;
@@ -142,7 +147,10 @@ class MagazineDepot {
   Grant Wait(std::unique_lock<std::mutex>& lock, CallSite site);
   // `returning`: the item on its way in, if any; must not be there already.
   void* SettleOwn(Magazine* own, const void* returning = nullptr);
-  void LeaveOwn(Magazine* own);
+  void Widen(Magazine& own);
+  void ReclaimQuotas(const Magazine& own);
+  void RevokeQuota(Magazine*& link);
+  size_t FreeQuota() const { return options_.max_idle / 2 - reserved_; }
   size_t DepotRoom() const;
   void ReserveIdle(size_t items);
   void PushIdle(void* item) { idle_.push_back(item); }  // into room that ReserveIdle made
@@ -170,10 +178,12 @@ class MagazineDepot {
 
   mutable std::mutex mutex_;
   std::condition_variable returned_;
-  std::vector<void*> idle_;        // the depot: a stack
-  Magazine* magazines_ = nullptr;  // every one ever made, owned
-  size_t items_ = 0;               // in existence: live, in magazines, in the depot
-  size_t reserved_ = 0;            // sum of the magazines' quotas
+  std::vector<void*> idle_;         // the depot: a stack
+  Magazine* magazines_ = nullptr;   // every one ever made, owned
+  Magazine* with_quota_ = nullptr;  // only these can hold items
+  int visits_ = 0;                  // since the last ReclaimQuotas
+  size_t items_ = 0;                // in existence: live, in magazines, in the depot
+  size_t reserved_ = 0;             // sum of the magazines' quotas
   size_t extra_idle_ = 0;
   size_t waiters_ = 0;  // OnExhausted::kWait
   uint64_t peak_ = 0;
@@ -182,7 +192,7 @@ class MagazineDepot {
   uint64_t exhausted_ = 0;
   uint64_t grown_ = 0;
   uint64_t dropped_ = 0;
-  uint64_t from_elsewhere_ = 0;
+  std::atomic<uint64_t> from_elsewhere_ = 0;
 
   const internal::HeldOverFork held_{
       mutex_,

@@ -14,6 +14,10 @@
 // Puts need no look: while shut they write only at or above the height that the thief read. The
 // slots stay shut until the owner settles, so a stale reading is never mistaken for a fresh one,
 // and until then thieves may come again for what was put meanwhile, without another barrier.
+//
+// Closing takes the capacity away too, by the same protocol: a put stores `putting_`, then looks at
+// `capacity_`. After the barrier, the thief sees any put that may still succeed. If there is none,
+// the slots stay empty until the owner settles.
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_POOLS_MAGAZINE_SLOTS_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_POOLS_MAGAZINE_SLOTS_H_
 
@@ -68,10 +72,12 @@ class MagazineSlots {
   }
 
   // Owner. False: no room, or the item is on top already; then Settle().
-  bool TryPut(Item item) {
+  [[gnu::always_inline]] bool TryPut(Item item) {
     const uint64_t word = word_.load(std::memory_order_relaxed);
     const size_t height = HeightOf(word);
-    if (height >= capacity_ || items_[height] == item) [[unlikely]]
+    putting_.store(word + 1, Orders::kTake);  // also publishes the previous put
+    Atomics::CompilerFence();
+    if (height >= capacity_.load(Atomics::kLook) || items_[height] == item) [[unlikely]]
       return false;
     items_[height + 1] = item;
     word_.store(word + 1, Orders::kPublish);
@@ -81,6 +87,7 @@ class MagazineSlots {
   // Owner, holding the mutex, first thing on every slow path. Squares the books with what thieves
   // took and opens the slots again. Returns the item of the attempted take if that take counts.
   Item Settle() {
+    putting_.store(0, std::memory_order_relaxed);
     if (shut_.load(std::memory_order_relaxed) == 0 && !has_attempted_) return nullptr;
     const uint32_t stolen = Orders::kSettle ? std::exchange(stolen_, 0) : 0;
     Item item = nullptr;
@@ -96,13 +103,11 @@ class MagazineSlots {
     return item;
   }
 
-  // Thief. False: this kernel has no such barrier, and the slots stay open.
+  // Thief. False: this kernel has no such barrier.
   bool Shut() {
-    if (shut_.load(std::memory_order_relaxed) != 0) return true;
+    if (stolen_ > 0) return true;
     shut_.store(1, Atomics::kAnnounce);
-    if (!Orders::kBarrier || Atomics::BarrierOnEveryThread()) return true;
-    shut_.store(0, std::memory_order_relaxed);
-    return false;
+    return !Orders::kBarrier || Atomics::BarrierOnEveryThread();
   }
 
   // Thief, after Shut(). Calls `take` with up to half of the items (rounded up, at most
@@ -117,9 +122,29 @@ class MagazineSlots {
     return wanted;
   }
 
-  // Settled. Sets how many items may be stacked.
-  void SetCapacity(uint32_t capacity) { capacity_ = std::min(capacity, kSlots); }
-  uint32_t capacity() const { return capacity_; }
+  // Thief. The caller issues the barrier, which may serve many magazines.
+  void Close() {
+    capacity_.store(0, Atomics::kAnnounce);
+    shut_.store(1, Atomics::kAnnounce);
+  }
+  // Thief, after that barrier. Calls `take` with every item. False: not closed, or a put is in
+  // flight.
+  template <class Take>
+  bool TryDrain(Take take) {
+    if (capacity_.load(std::memory_order_relaxed) != 0) return false;
+    const uint64_t putting = putting_.load(Atomics::kLook);
+    if (putting == word_.load(std::memory_order_relaxed) + 1) return false;
+    while (idle() > 0) Steal(kSlots, take);
+    return true;
+  }
+  // Thief. Whether the owner has neither taken nor put since the previous call.
+  bool HasRested() {
+    const uint64_t word = word_.load(std::memory_order_relaxed);
+    return std::exchange(rested_at_, word) == word;
+  }
+
+  // Settled. Sets how many items may be stacked, at most kSlots.
+  void SetCapacity(uint32_t capacity) { capacity_.store(capacity, std::memory_order_relaxed); }
 
   // Settled: plain stack operations.
   uint32_t stacked() const { return HeightOf(word_.load(std::memory_order_relaxed)); }
@@ -180,11 +205,13 @@ class MagazineSlots {
   // measured).
   typename Atomics::template Atomic<uint64_t> word_{0};  // takes * kOneTake + height
   typename Atomics::template Atomic<uint64_t> shut_{0};
-  uint32_t capacity_ = 0;  // constant while there is an owner
+  typename Atomics::template Atomic<uint64_t> putting_{0};  // `word_` after the latest put
+  typename Atomics::template Atomic<uint32_t> capacity_{0};
   typename Atomics::template Atomic<uint32_t> lowest_{0};
   bool has_attempted_ = false;  // the owner's
   // Under the mutex: what thieves took since the slots were shut.
   typename Atomics::template Plain<uint32_t> stolen_{0};
+  uint64_t rested_at_ = 0;  // likewise
   // The stack begins at 1. The null below it is the top of an empty stack.
   std::array<typename Atomics::template Plain<Item>, kSlots + 1> items_{};
 };

@@ -77,7 +77,7 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
 
   // From a guard on any thread, not in checked builds. With a Taken as the parameter, g++ would
   // pack every guard into a vector register and read it back through the stack.
-  static void Release(T* object, Magazine* magazine) noexcept {
+  [[gnu::always_inline]] static void Release(T* object, Magazine* magazine) noexcept {
     if (!magazine->IsOfThisThread()) [[unlikely]]
       return ReleaseElsewhere(object, magazine);
     ObjectHeader* header = HeaderOf(object);

@@ -89,7 +89,7 @@ class [[nodiscard]] Pooled {
     }
   }
 
-  void Release([[maybe_unused]] const void* at) noexcept {
+  [[gnu::always_inline]] void Release([[maybe_unused]] const void* at) noexcept {
     if (object_ == nullptr) return;
     if constexpr (kCheckedPools) {
       Core::ReleaseWithCare({object_, magazine_}, generation_.number, at);

@@ -10,13 +10,11 @@
 #include "bench/memory_optimization/cache_traces.h"
 #include "bench/memory_optimization/mutex_lru.h"
 #include "memory_optimization/arc_cache.h"
-#include "memory_optimization/cache/arc_cache_ghost.h"
 
 namespace blixard::memory {
 namespace {
 
 using internal::CacheEntry;
-using internal::GhostHashes;
 using internal::S3Fifo;
 
 class S3FifoTest : public testing::Test {
@@ -100,38 +98,14 @@ TEST_F(S3FifoTest, WeightIsAddedUp) {
   EXPECT_EQ(queues_.weight(), 10u);
 }
 
-uint64_t HashOf(uint64_t n) { return n * 0x9E3779B97F4A7C15u; }
-
-TEST(GhostHashesTest, RemembersWhatWasAddedOnceAndNothingElse) {
-  GhostHashes ghosts;
-  ghosts.Add(HashOf(1));  // without room nothing happens
-  EXPECT_FALSE(ghosts.TakeIfThere(HashOf(1)));
-  ghosts.Reserve(1024);
-  for (uint64_t n = 1; n <= 256; ++n) ghosts.Add(HashOf(n));
-  int there = 0;
-  for (uint64_t n = 1; n <= 256; ++n) there += ghosts.TakeIfThere(HashOf(n));
-  EXPECT_GE(there, 250);
-  for (uint64_t n = 1; n <= 512; ++n) EXPECT_FALSE(ghosts.TakeIfThere(HashOf(n))) << n;
-}
-
-TEST(GhostHashesTest, ForgetsTheOldest) {
-  GhostHashes ghosts;
-  ghosts.Reserve(64);
-  for (uint64_t n = 1; n <= 1000; ++n) ghosts.Add(HashOf(n));
-  for (uint64_t n = 1; n <= 900; ++n) EXPECT_FALSE(ghosts.TakeIfThere(HashOf(n))) << n;
-  int there = 0;
-  for (uint64_t n = 969; n <= 1000; ++n) there += ghosts.TakeIfThere(HashOf(n));
-  EXPECT_GE(there, 28);
-}
-
-TEST(GhostHashesTest, GrowingKeepsWhatIsRemembered) {
-  GhostHashes ghosts;
-  ghosts.Reserve(64);
-  for (uint64_t n = 1; n <= 16; ++n) ghosts.Add(HashOf(n));
-  ghosts.Reserve(4096);
-  int there = 0;
-  for (uint64_t n = 1; n <= 16; ++n) there += ghosts.TakeIfThere(HashOf(n));
-  EXPECT_GE(there, 15);
+TEST_F(S3FifoTest, AnEvictedEntryIsForgottenAfterManyOthers) {
+  queues_.Reserve(16);
+  for (uint64_t n = 1; n <= 100; ++n) {
+    Add(n);
+    ASSERT_EQ(Evict(), n);
+  }
+  EXPECT_EQ(Add(1)->queue, internal::CacheQueue::kSmall);
+  EXPECT_EQ(Add(100)->queue, internal::CacheQueue::kMain);
 }
 
 struct Ratios {

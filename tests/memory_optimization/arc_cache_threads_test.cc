@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <mutex>
 #include <random>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
@@ -117,16 +118,14 @@ TEST(ArcCacheThreadsTest, TheTableGrowsUnderItsReaders) {
 TEST(ArcCacheThreadsTest, ThreadChurnLeavesTheSlotsOfPeakConcurrencyOnly) {
   ArcCache<int, int> cache({.max_entries = 4});
   cache.Put(1, 1);
-  const auto count_blocks = [] {
-    int blocks = 0;
-    for (auto* block = internal::FirstPinBlock(); block != nullptr; block = block->next) ++blocks;
-    return blocks;
-  };
-  const int before = count_blocks();
+  std::set<const internal::PinBlock*> blocks;
   for (int i = 0; i < 1'000; ++i) {
-    std::thread([&] { ASSERT_EQ(*cache.Find(1), 1); }).join();
+    std::thread([&] {
+      ASSERT_EQ(*cache.Find(1), 1);
+      blocks.insert(internal::this_thread_pin_block);
+    }).join();
   }
-  EXPECT_LE(count_blocks(), before + 1);
+  EXPECT_EQ(blocks.size(), 1u);
   EXPECT_EQ(cache.Stats().hits, 1'000u);
 }
 

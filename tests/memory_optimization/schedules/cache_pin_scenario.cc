@@ -1,9 +1,10 @@
 // Lock-free pins of ArcCache against the evictor. Two cells of a table; readers pin what they find
 // there; a writer evicts entries, and erases one by moving its neighbour into its cell. Guards may
-// be released by another thread than the one that took them.
+// be released by another thread than the one that took them. The writer also unlists readers.
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <mutex>
 
 #include "memory_optimization/cache/arc_cache_pin_protocol.h"
 #include "tests/memory_optimization/schedules/explore.h"
@@ -23,6 +24,7 @@ class Pins {
 
   Pins() {
     for (Word& cell : cells_) Protocol::Publish(cell, NewEntry());
+    for (int reader = 0; reader < kReaders; ++reader) List(reader);
     if (Execution* run = Execution::Current()) {
       run->NameObject(&cells_, sizeof(cells_), "cells");
       run->NameObject(&slots_, sizeof(slots_), "slots");
@@ -61,7 +63,11 @@ class Pins {
       Word& cell = cells_[random().Below(2)];
       const uint64_t seen = cell.load(std::memory_order_relaxed);
       Word* slot = FindSlot(reader);
-      if (seen == 0 || slot == nullptr || !Protocol::TryPin(*slot, cell, seen, seen)) continue;
+      if (seen == 0 || slot == nullptr) continue;
+      if (!Protocol::TryPin(*slot, is_listed_[reader], cell, seen, seen)) {
+        List(reader);
+        continue;
+      }
       Use(EntryOf(seen));
       if (random().OneIn(2)) {
         Protocol::Unpin(*slot);
@@ -89,8 +95,23 @@ class Pins {
     return nullptr;
   }
 
+  void List(int reader) {
+    const std::lock_guard lock(mutex_);
+    is_scanned_[reader] = true;
+    Protocol::List(is_listed_[reader]);
+  }
+  void TryUnlist(size_t reader) {
+    const auto has_pins = [&] {
+      return Protocol::Look(slots_[reader][0]) != 0 || Protocol::Look(slots_[reader][1]) != 0;
+    };
+    if (is_scanned_[reader])
+      is_scanned_[reader] = !Protocol::TryUnlist(is_listed_[reader], has_pins);
+  }
+
   void Evict() {
     for (int i = 0; i < 3; ++i) {
+      const std::lock_guard lock(mutex_);
+      if (random().OneIn(3)) TryUnlist(random().Below(kReaders));
       if (random().OneIn(2)) {
         EvictFrom(cells_[random().Below(2)]);
       } else {
@@ -116,19 +137,26 @@ class Pins {
   }
   bool IsPinned(uint64_t entry) {
     bool pinned = false;
-    for (const auto& slots : slots_) {
-      for (const Word& slot : slots) pinned |= Protocol::Look(slot) == entry;
+    for (int reader = 0; reader < kReaders; ++reader) {
+      if (!is_scanned_[reader]) continue;
+      for (const Word& slot : slots_[reader]) pinned |= Protocol::Look(slot) == entry;
     }
     return pinned;
   }
 
   std::array<Word, 2> cells_;
   std::array<std::array<Word, kSlots>, kReaders> slots_;
+  ModelMutex mutex_;
+  std::array<Word, kReaders> is_listed_;
+  std::array<bool, kReaders> is_scanned_ = {};
   ModelAtomic<Word*> mailbox_ = nullptr;
 };
 
 struct NoSecondLook : SoundOrders {
   static constexpr bool kLooksAgain = false;
+};
+struct NoLookAtListing : SoundOrders {
+  static constexpr bool kLooksAtListing = false;
 };
 struct ReleasedAnnouncement : SoundOrders {
   static constexpr std::memory_order kAnnounce = std::memory_order_release;
@@ -153,6 +181,7 @@ Protocol CachePinProtocol() {
           .claim = "a pinned entry is not freed, whoever releases the pin",
           .explore = ExplorerOf<Pins<>>(),
           .bugs = {BrokenScenario<Pins<NoSecondLook>>("the reader does not look again"),
+                   BrokenScenario<Pins<NoLookAtListing>>("an unlisted reader pins"),
                    BrokenScenario<Pins<ReleasedAnnouncement>>("the announcement only releases"),
                    BrokenScenario<Pins<AcquiredLook>>("the looks only acquire"),
                    BrokenScenario<Pins<RelaxedUnpin>>("unpinning does not release"),

@@ -58,7 +58,7 @@ class Pool {
     if (slots_.TryPut(item)) return;
     const std::lock_guard lock(mutex_);
     SettleOwn();
-    if (slots_.stacked() >= slots_.capacity()) {
+    if (slots_.stacked() >= kStacked) {
       PushColdest((slots_.stacked() + 1) / 2);
     }
     slots_.Push(item);
@@ -85,6 +85,12 @@ class Pool {
     Release(*item);
     const std::lock_guard lock(mutex_);
     PushIdle(item);
+  }
+  void Reclaim() {
+    const std::lock_guard lock(mutex_);
+    slots_.Close();
+    if (Orders::kBarrier) ModelAtomics::BarrierOnEveryThread();
+    is_drained_ |= slots_.TryDrain([this](Item* item) { PushIdle(item); });
   }
 
   // At the end, when nothing is held.
@@ -113,8 +119,11 @@ class Pool {
     item.is_held = false;
   }
   Item* SettleOwn() {
+    Expect(!is_drained_ || slots_.idle() == 0, "a drained magazine stays empty");
     Item* item = slots_.Settle();
     slots_.MarkLowest();
+    slots_.SetCapacity(kStacked);
+    is_drained_ = false;
     return item;
   }
   void LeaveOwn() { slots_.MarkLowest(); }
@@ -130,6 +139,7 @@ class Pool {
   std::array<Item, kMaxItems> items_;
   std::array<Item*, kMaxItems> depot_ = {};
   size_t depot_count_ = 0;
+  bool is_drained_ = false;  // since the owner last settled
 };
 
 // One owner, two thieves; who takes and puts when is up to the seed.
@@ -200,6 +210,24 @@ class HandOver : public Steal<Orders> {
   ModelAtomic<int> turn_ = 0;
 };
 
+// The depot takes the magazine's quota away while the owner uses it.
+template <class Orders = SoundOrders>
+class Reclaim : public Steal<Orders> {
+ public:
+  static constexpr int kThreads = 2;
+
+  void Run(int thread) {
+    if (thread == 1) return this->pool_.Reclaim();
+    for (Item* item : held_) {
+      if (item != nullptr) this->pool_.Put(item);
+    }
+    this->RunOwner(2);
+  }
+
+ private:
+  std::array<Item*, 2> held_ = {this->pool_.Take(), this->pool_.Take()};
+};
+
 struct NoBarrier : SoundOrders {
   static constexpr bool kBarrier = false;
 };
@@ -218,11 +246,24 @@ struct RelaxedObserve : SoundOrders {
 
 // Free on x86-64, and needed where a barrier on every thread is not stronger than the fences of
 // P1202; the reason is why no schedule misses it.
-std::vector<SpareOrder> SpareOrders() {
+std::vector<SpareOrder> SpareLooks() {
   return {{.function = "IsShut",
            .operation = Operation::kLoad,
            .nth = 0,
-           .reason = "who sees the slots shut takes the mutex next"}};
+           .reason = "who sees the slots shut takes the mutex next"},
+          {.function = "TryPut",
+           .operation = Operation::kLoad,
+           .nth = 1,
+           .reason = "who sees the slots closed takes the mutex next"}};
+}
+
+std::vector<SpareOrder> SpareOrders() {
+  std::vector<SpareOrder> orders = SpareLooks();
+  orders.push_back({.function = "TryPut",
+                    .operation = Operation::kStore,
+                    .nth = 0,
+                    .reason = "needed only in magazine_reclaim"});
+  return orders;
 }
 
 }  // namespace
@@ -242,6 +283,28 @@ Protocol MagazineStealProtocol() {
                                  .operation = Operation::kCompilerFence,
                                  .kind = Plant::Kind::kSkip})},
           .spare_orders = SpareOrders()};
+}
+
+Protocol MagazineReclaimProtocol() {
+  const Explorer sound = ExplorerOf<Reclaim<>>();
+  std::vector<SpareOrder> spare_orders = SpareLooks();
+  spare_orders.push_back({.function = "TryTake",
+                          .operation = Operation::kStore,
+                          .nth = 1,
+                          .reason = "needed only in magazine_steal"});
+  return {.name = "magazine_reclaim",
+          .claim = "no put reaches a magazine that the depot has drained",
+          .explore = sound,
+          .bugs = {BrokenScenario<Reclaim<NoBarrier>>("the depot issues no barrier"),
+                   BrokenAccess("a put is not announced", sound,
+                                {.function = "TryPut",
+                                 .operation = Operation::kStore,
+                                 .kind = Plant::Kind::kSkip}),
+                   BrokenAccess("no compiler fence between announcement and look", sound,
+                                {.function = "TryPut",
+                                 .operation = Operation::kCompilerFence,
+                                 .kind = Plant::Kind::kSkip})},
+          .spare_orders = spare_orders};
 }
 
 Protocol MagazineHandOverProtocol() {

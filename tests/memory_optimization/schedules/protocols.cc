@@ -7,9 +7,9 @@ namespace blixard::memory::schedules {
 
 std::vector<Protocol> Protocols() {
   return {AllocationSitesProtocol(), CachePinProtocol(),         CountedTextProtocol(),
-          EpochProtocol(),           MagazineHandOverProtocol(), MagazineStealProtocol(),
-          ReferenceCountProtocol(),  SequenceLockProtocol(),     TaggedStackProtocol(),
-          TextTableChainProtocol(),  TextTableGrowthProtocol()};
+          EpochProtocol(),           MagazineHandOverProtocol(), MagazineReclaimProtocol(),
+          MagazineStealProtocol(),   ReferenceCountProtocol(),   SequenceLockProtocol(),
+          TaggedStackProtocol(),     TextTableChainProtocol(),   TextTableGrowthProtocol()};
 }
 
 }  // namespace blixard::memory::schedules

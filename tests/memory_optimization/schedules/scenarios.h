@@ -11,6 +11,7 @@ Protocol CachePinProtocol();          // arc_cache_pin_protocol.h
 Protocol CountedTextProtocol();       // live_count.h
 Protocol EpochProtocol();             // epoch_counters.h
 Protocol MagazineHandOverProtocol();  // magazine_slots.h
+Protocol MagazineReclaimProtocol();
 Protocol MagazineStealProtocol();
 Protocol ReferenceCountProtocol();  // reference_count.h
 Protocol TaggedStackProtocol();     // our own, to see what the explorer finds
