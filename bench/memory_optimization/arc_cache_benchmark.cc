@@ -13,6 +13,7 @@
 #include "bench/memory_optimization/cache_traces.h"
 #include "bench/memory_optimization/inputs.h"
 #include "bench/memory_optimization/mutex_lru.h"
+#include "bench/memory_optimization/sleeping_threads.h"
 #include "bench/rows.h"
 #include "memory_optimization/arc_cache.h"
 #include "memory_optimization/cache/compressed_block.h"
@@ -49,8 +50,7 @@ struct Lru {
 
 // Threads share the hot keys. Loading costs nothing, so a miss shows only the cache's own work.
 template <template <class> class Cache, class Key>
-void ReadCache(benchmark::State& state, size_t misses_in_ten) {
-  static auto& cache = *new Cache<Key>;
+void ReadKeys(benchmark::State& state, Cache<Key>& cache, size_t misses_in_ten) {
   const Key* const hot = Keys<Key>().data();
   const Key* const cold = hot + kHotKeys + static_cast<size_t>(state.thread_index()) * kColdKeys;
   size_t next_hot = 0;
@@ -62,6 +62,21 @@ void ReadCache(benchmark::State& state, size_t misses_in_ten) {
       benchmark::DoNotOptimize(cache.Read(key));
     }
   }
+}
+
+template <template <class> class Cache, class Key>
+void ReadCache(benchmark::State& state, size_t misses_in_ten) {
+  static auto& cache = *new Cache<Key>;
+  ReadKeys(state, cache, misses_in_ten);
+}
+
+// The sleeping threads have read the same cache.
+std::string MissBeside(int sleeping_threads) {
+  return Register(absl::StrCat("BM_ArcCacheMissBeside/", sleeping_threads), 1, [=](auto& state) {
+    Ours<uint64_t> cache;
+    const SleepingThreads sleeping(sleeping_threads, [&] { cache.Read(Keys<uint64_t>()[0]); });
+    ReadKeys(state, cache, 10);
+  });
 }
 
 template <class Key>
@@ -79,8 +94,6 @@ Row ReadRow(size_t misses_in_ten, int threads, double target) {
 }
 
 constexpr size_t kTraceEntries = 1'000;
-const TraceOptions kZipf = {};
-const TraceOptions kScanned = {.scan_every = 10'000, .scan_length = 2'000};
 
 double ArcCacheRatio(const std::vector<uint64_t>& trace) {
   ArcCache<uint64_t, uint64_t> cache({.max_entries = kTraceEntries});
@@ -95,21 +108,22 @@ double MutexLruRatio(const std::vector<uint64_t>& trace) {
   return 1 - misses / static_cast<double>(trace.size());
 }
 
-void RunTrace(benchmark::State& state, const TraceOptions& options,
-              double (*ratio)(const std::vector<uint64_t>&)) {
-  const std::vector<uint64_t> trace = MakeTrace(options);
-  double hit_percent = 0;
-  for (auto _ : state) hit_percent = 100 * ratio(trace);
-  state.counters["hit_percent"] = hit_percent;
+Row HitRatioRow(const std::string& name, std::vector<uint64_t> (*make_trace)()) {
+  const auto add = [&](const char* cache, auto ratio) {
+    return Register(cache + name, 1, [=](benchmark::State& state) {
+      const std::vector<uint64_t> trace = make_trace();
+      double hit_percent = 0;
+      for (auto _ : state) hit_percent = 100 * ratio(trace);
+      state.counters["hit_percent"] = hit_percent;
+    });
+  };
+  return {.subject = "ArcCache hit ratio, " + name,
+          .benchmark = add("BM_ArcCacheHits/", ArcCacheRatio),
+          .counter = "hit_percent",
+          .unit = "%",
+          .higher_is_better = true,
+          .peers = {{.name = "LRU", .benchmark = add("BM_MutexLruHits/", MutexLruRatio)}}};
 }
-void BM_ArcCacheZipf(benchmark::State& state) { RunTrace(state, kZipf, ArcCacheRatio); }
-void BM_MutexLruZipf(benchmark::State& state) { RunTrace(state, kZipf, MutexLruRatio); }
-void BM_ArcCacheScanned(benchmark::State& state) { RunTrace(state, kScanned, ArcCacheRatio); }
-void BM_MutexLruScanned(benchmark::State& state) { RunTrace(state, kScanned, MutexLruRatio); }
-BENCHMARK(BM_ArcCacheZipf);
-BENCHMARK(BM_MutexLruZipf);
-BENCHMARK(BM_ArcCacheScanned);
-BENCHMARK(BM_MutexLruScanned);
 
 std::string MakeInventory() {
   std::mt19937 random(1);
@@ -145,24 +159,19 @@ BENCHMARK(BM_InventoryLz4);
 const bool kRows = Promise({
     ReadRow<uint64_t>(0, 1, 2.5),
     ReadRow<std::string>(0, 1, 2.5),
-    ReadRow<uint64_t>(1, 1, 1),
+    ReadRow<uint64_t>(1, 1, 1.4),
     ReadRow<std::string>(1, 1, 1),
-    ReadRow<uint64_t>(10, 1, 0),
+    ReadRow<uint64_t>(10, 1, 0.7),
     ReadRow<std::string>(10, 1, 0),
     ReadRow<std::string>(0, 2, 0),
     ReadRow<std::string>(1, 2, 0),
-    {.subject = "ArcCache hit ratio, zipf 0.99",
-     .benchmark = "BM_ArcCacheZipf",
-     .counter = "hit_percent",
-     .unit = "%",
-     .higher_is_better = true,
-     .peers = {{.name = "LRU", .benchmark = "BM_MutexLruZipf"}}},
-    {.subject = "ArcCache hit ratio, zipf 0.99 with scans",
-     .benchmark = "BM_ArcCacheScanned",
-     .counter = "hit_percent",
-     .unit = "%",
-     .higher_is_better = true,
-     .peers = {{.name = "LRU", .benchmark = "BM_MutexLruScanned"}}},
+    {.subject = "ArcCache miss beside 128 sleeping threads",
+     .benchmark = MissBeside(128),
+     .peers = {{.name = "without them", .benchmark = MissBeside(0), .ratio = 0.5}}},
+    HitRatioRow("zipf 0.99", [] { return MakeTrace({}); }),
+    HitRatioRow("zipf 0.99 with scans",
+                [] { return MakeTrace({.scan_every = 10'000, .scan_length = 2'000}); }),
+    HitRatioRow("moving window", MakeMovingWindowTrace),
     {.subject = "compression ratio of a JSON inventory, zstd level 1",
      .benchmark = "BM_InventoryZstd",
      .counter = "text_per_stored",

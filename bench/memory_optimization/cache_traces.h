@@ -58,6 +58,14 @@ inline std::vector<uint64_t> MakeTrace(const TraceOptions& options) {
   return trace;
 }
 
+// Uniform reads of the 500 newest keys, with a new key after every eight. Only recency matters.
+inline std::vector<uint64_t> MakeMovingWindowTrace() {
+  std::mt19937_64 random(1);
+  std::vector<uint64_t> trace(TraceOptions().requests);
+  for (size_t i = 0; i < trace.size(); ++i) trace[i] = i / 8 + random() % 500;
+  return trace;
+}
+
 }  // namespace blixard::bench
 
 #endif  // BLIXARD_BENCH_MEMORY_OPTIMIZATION_CACHE_TRACES_H_

@@ -1,5 +1,5 @@
 // The object pool beside allocators. Both sides do the same work: neither clears a plain object,
-// and both fill a request with the same values.
+// both hold it in a guard, and both fill a request with the same values.
 #include <benchmark/benchmark.h>
 #include <dlfcn.h>
 #include <glog/logging.h>
@@ -8,6 +8,7 @@
 
 #include <array>
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -16,6 +17,7 @@
 #include <vector>
 
 #include "bench/memory_optimization/inputs.h"
+#include "bench/memory_optimization/sleeping_threads.h"
 #include "bench/rows.h"
 #include "memory_optimization/object_pool.h"
 
@@ -40,50 +42,66 @@ template <class T>
 struct FromPool {
   using Handle = Pooled<T>;
   Handle Acquire() { return pool.Acquire(); }
-  static void Release(Handle& object) { object.Reset(); }
 
   ObjectPool<T>& pool = PoolOf<T>();
+};
+// Bounded like the service's pools.
+template <class T>
+struct FromSmallPool {
+  using Handle = Pooled<T>;
+  Handle Acquire() { return pool.Acquire(); }
+
+  ObjectPool<T> pool{"small", {.max_size = 256, .on_exhausted = memory::OnExhausted::kHeap}};
 };
 
 // mimalloc replaces malloc and __libc_malloc in this program, so every baseline is checked for
 // the heap that its memory comes from.
-template <class T>
-struct FromMimalloc {
-  using Handle = T*;
-  FromMimalloc() {
-    T* probe = Acquire();
-    CHECK(mi_is_in_heap_region(probe));
-    Release(probe);
-  }
-  static T* Acquire() { return static_cast<T*>(mi_malloc(sizeof(T))); }
-  static void Release(T* object) { mi_free(object); }
+struct Mimalloc {
+  static void* Allocate(size_t bytes) { return ::operator new(bytes); }
+  static bool Owns(void* memory) { return mi_is_in_heap_region(memory); }
+  void operator()(void* memory) const { ::operator delete(memory); }
 };
-template <class T>
-struct FromTbb {
-  using Handle = T*;
-  FromTbb() {
-    T* probe = Acquire();
-    CHECK(!mi_is_in_heap_region(probe) && scalable_msize(probe) > 0);
-    Release(probe);
-  }
-  static T* Acquire() { return static_cast<T*>(scalable_malloc(sizeof(T))); }
-  static void Release(T* object) { scalable_free(object); }
+struct Tbb {
+  static void* Allocate(size_t bytes) { return scalable_malloc(bytes); }
+  static bool Owns(void* memory) { return !Mimalloc::Owns(memory) && scalable_msize(memory) > 0; }
+  void operator()(void* memory) const { scalable_free(memory); }
 };
-template <class T>
-struct FromGlibc {
-  using Handle = T*;
-  FromGlibc() {
-    T* probe = Acquire();
-    CHECK(!mi_is_in_heap_region(probe));
-    Release(probe);
-  }
-  T* Acquire() const { return static_cast<T*>(allocate(sizeof(T))); }
-  void Release(T* object) const { deallocate(object); }
+void* const kLibc = dlopen("libc.so.6", RTLD_NOW);
+const auto kLibcMalloc = reinterpret_cast<void* (*)(size_t)>(dlsym(kLibc, "malloc"));
+const auto kLibcFree = reinterpret_cast<void (*)(void*)>(dlsym(kLibc, "free"));
+struct Glibc {
+  static void* Allocate(size_t bytes) { return kLibcMalloc(bytes); }
+  static bool Owns(void* memory) { return !Mimalloc::Owns(memory); }
+  void operator()(void* memory) const { kLibcFree(memory); }
+};
 
-  void* const libc = dlopen("libc.so.6", RTLD_NOW);
-  void* (*const allocate)(size_t) = reinterpret_cast<void* (*)(size_t)>(dlsym(libc, "malloc"));
-  void (*const deallocate)(void*) = reinterpret_cast<void (*)(void*)>(dlsym(libc, "free"));
+template <class Allocator, class T>
+struct FromAllocator {
+  using Handle = std::unique_ptr<T, Allocator>;
+  FromAllocator() {
+    for (Handle& neighbour : neighbours) neighbour = Acquire();
+    CHECK(Allocator::Owns(neighbours[0].get()));
+  }
+  static Handle Acquire() { return Handle(static_cast<T*>(Allocator::Allocate(sizeof(T)))); }
+
+  // As in a real program. Without them, each release would empty a page, which is slow.
+  std::array<Handle, 4> neighbours;
 };
+template <class T>
+using FromMimalloc = FromAllocator<Mimalloc, T>;
+template <class T>
+using FromTbb = FromAllocator<Tbb, T>;
+template <class T>
+using FromGlibc = FromAllocator<Glibc, T>;
+
+template <class T>
+[[gnu::always_inline]] inline void Reset(Pooled<T>& object) {
+  object.Reset();
+}
+template <class T, class Allocator>
+[[gnu::always_inline]] inline void Reset(std::unique_ptr<T, Allocator>& object) {
+  object.reset();
+}
 
 // Acquires one object of each of three sizes, and writes a word of each.
 template <template <class> class Source>
@@ -100,18 +118,17 @@ struct ThreeSizes {
     Use(handle.medium = medium.Acquire());
     Use(handle.large = large.Acquire());
   }
-  [[gnu::always_inline]] void Release(Handle& handle) {
-    small.Release(handle.small);
-    medium.Release(handle.medium);
-    large.Release(handle.large);
+  [[gnu::always_inline]] static void Release(Handle& handle) {
+    Reset(handle.small);
+    Reset(handle.medium);
+    Reset(handle.large);
+  }
+  static uint64_t Read(const Handle& handle) {
+    return handle.small->words[0] + handle.medium->words[0] + handle.large->words[0];
   }
   // The same with one object at a time, each in a local variable.
   [[gnu::always_inline]] void UseInTurn() {
-    const auto use = [](auto& source) __attribute__((always_inline)) {
-      auto object = source.Acquire();
-      Use(object);
-      source.Release(object);
-    };
+    const auto use = [](auto& source) __attribute__((always_inline)) { Use(source.Acquire()); };
     use(small);
     use(medium);
     use(large);
@@ -130,6 +147,17 @@ struct ThreeSizes {
 template <class Source>
 void HoldOne(benchmark::State& state) {
   Source source;
+  while (state.KeepRunningBatch(Source::kObjects)) source.UseInTurn();
+}
+
+// The 31 threads before this one each held 16 objects of each size, and now sleep.
+template <class Source>
+void HoldOneOn32ndThread(benchmark::State& state) {
+  Source source;
+  const SleepingThreads sleeping(31, [&source] {
+    std::array<typename Source::Handle, 16> held;
+    for (auto& handle : held) source.Acquire(handle);
+  });
   while (state.KeepRunningBatch(Source::kObjects)) source.UseInTurn();
 }
 
@@ -172,23 +200,35 @@ class Relay {
   std::array<std::atomic<bool>, kBatches> full_{};
 };
 
-// One iteration is one object, acquired here and released there.
+// Runs `work` on each handle of a batch, and returns the nanoseconds that this took.
+double TimeBatch(auto& batch, auto work) {
+  const auto start = std::chrono::steady_clock::now();
+  for (auto& handle : batch) work(handle);
+  return std::chrono::duration<double, std::nano>(std::chrono::steady_clock::now() - start).count();
+}
+
+// Objects are acquired here, and read and released there. The result is both threads' time for one
+// object, without their waits.
 template <class Source>
 void ReleaseOnAnotherThread(benchmark::State& state) {
   using TheRelay = Relay<typename Source::Handle>;
   auto relay = std::make_unique<TheRelay>();
   std::atomic<size_t> last_round = ~size_t{0};
+  double releasing_ns = 0;
+  double acquiring_ns = 0;
   std::thread releaser([&] {
-    Source source;
     for (size_t round = 0; round != last_round.load(std::memory_order_acquire); ++round) {
-      for (auto& handle : *relay->Empty(round)) source.Release(handle);
+      releasing_ns += TimeBatch(*relay->Empty(round), [](auto& handle) {
+        benchmark::DoNotOptimize(Source::Read(handle));
+        Source::Release(handle);
+      });
       relay->Return(round);
     }
   });
   Source source;
   size_t round = 0;
   const auto pass_one = [&] {
-    for (auto& handle : *relay->Fill(round)) source.Acquire(handle);
+    acquiring_ns += TimeBatch(*relay->Fill(round), [&](auto& handle) { source.Acquire(handle); });
     relay->Pass(round);
     ++round;
   };
@@ -196,6 +236,8 @@ void ReleaseOnAnotherThread(benchmark::State& state) {
   last_round.store(round + 1, std::memory_order_release);
   pass_one();
   releaser.join();
+  state.counters["busy_ns"] = (acquiring_ns + releasing_ns) /
+                              static_cast<double>(round * TheRelay::kBatch * Source::kObjects);
 }
 
 struct Request {
@@ -232,19 +274,21 @@ void PooledRequests(benchmark::State& state) {
 }
 void NewRequests(benchmark::State& state) {
   CHECK(mi_is_in_heap_region(std::string(100, 'x').data())) << "operator new is not mimalloc's";
+  const std::vector<std::string> neighbours = MakeNames(256, {4, 2 * sizeof(Request)});
   FillRequests(state, [] { return std::make_unique<Request>(); });
 }
 
 // `run(ThreeSizes<Source>*)` returns the benchmark of a source. The target is against mimalloc.
-template <class Run>
+template <template <class> class Pool, class Run>
 Row PoolRow(const std::string& subject, const std::string& name, int threads, double target,
-            Run run) {
+            Run run, const std::string& counter = "") {
   const auto add = [&]<template <class> class Source>(const char* source) {
     return Register(name + "/" + source, threads, run(static_cast<ThreeSizes<Source>*>(nullptr)));
   };
   return {
     .subject = subject,
-    .benchmark = add.template operator()<FromPool>("pool"),
+    .benchmark = add.template operator()<Pool>("pool"),
+    .counter = counter,
     .peers = {{.name = "mimalloc",
                .benchmark = add.template operator()<FromMimalloc>("mimalloc"),
                .ratio = target},
@@ -256,17 +300,21 @@ Row PoolRow(const std::string& subject, const std::string& name, int threads, do
 constexpr auto kHoldSixteen = []<class Source>(Source*) { return HoldSixteen<Source>; };
 
 const bool kPoolRows = Promise({
-    PoolRow("pool acquire + release, 1 thread", "BM_Hold1", 1, 1.9,
-            []<class Source>(Source*) { return HoldOne<Source>; }),
-    PoolRow("pool acquire + release, 16 held", "BM_Hold16", 1, 1.4, kHoldSixteen),
-    PoolRow("pool acquire + release, 16 held, 2 threads", "BM_Hold16", 2, 0, kHoldSixteen),
-    PoolRow("pool acquire, release on another thread", "BM_ReleaseElsewhere", 1, 2,
-            []<class Source>(Source*) { return ReleaseOnAnotherThread<Source>; }),
+    PoolRow<FromPool>("pool acquire + release, 1 thread", "BM_Hold1", 1, 1.9,
+                      []<class Source>(Source*) { return HoldOne<Source>; }),
+    PoolRow<FromPool>("pool acquire + release, 16 held", "BM_Hold16", 1, 1.9, kHoldSixteen),
+    PoolRow<FromPool>("pool acquire + release, 16 held, 2 threads", "BM_Hold16", 2, 0,
+                      kHoldSixteen),
+    PoolRow<FromPool>(
+        "pool acquire, release on another thread", "BM_ReleaseElsewhere", 1, 0,
+        []<class Source>(Source*) { return ReleaseOnAnotherThread<Source>; }, "busy_ns"),
+    PoolRow<FromSmallPool>("pool of 256, on the 32nd thread", "BM_Hold1On32nd", 1, 1.5,
+                           []<class Source>(Source*) { return HoldOneOn32ndThread<Source>; }),
     {.subject = "pooled request with three strings and a vector",
      .benchmark = Register("BM_Request/pool", 1, PooledRequests),
      .peers = {{.name = "mimalloc",
                 .benchmark = Register("BM_Request/mimalloc", 1, NewRequests),
-                .ratio = 3}}},
+                .ratio = 2.2}}},
 });
 
 }  // namespace
