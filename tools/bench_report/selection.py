@@ -14,6 +14,8 @@ C_RAFT = Measured("C-raft 0.15", "C-raft 0.15")
 BEST_FIT = Measured("best fit", "best fit")
 BEST_MOVE = Measured("best single move", "best single move")
 LRU = Measured("LRU with a mutex", "mutex LRU")
+LRU_HITS = Measured("LRU", "LRU")
+MIMALLOC = Measured("mimalloc 2.0", "mimalloc")
 UNPOOLED = Measured("without pools", "naive, counted")
 
 CREATE = Row("Create a VM, 64 calls in flight", "CreateVm, 64 in flight", ETCD)
@@ -25,8 +27,7 @@ COMMITS = [
     Row("Raft commits over TCP, 512 in flight", "Raft commits, TCP, 512 in flight", C_RAFT),
     Row("Their p99 latency", "Raft commits, TCP, 512 in flight, p99", C_RAFT),
 ]
-POOL = Row("Acquire and release a pooled object", "pool acquire + release, 1 thread",
-           Measured("mimalloc 2.0", "mimalloc"))
+POOL = Row("Fill a pooled request that owns strings", "pooled request with three strings and a vector", MIMALLOC)
 ALLOCATIONS = [
     Row("Create 1,000 proposals", "proposal creation, 1000 proposals", UNPOOLED),
     Row("Schedule 100 VMs, apart from storing them", "scheduling of 100 VMs, beyond the stored state", UNPOOLED),
@@ -93,14 +94,21 @@ TABLES = {
     ],
     "memory": [
         POOL,
-        Row("With the release on another thread", "pool acquire, release on another thread",
-            Measured("mimalloc 2.0", "mimalloc")),
+        Row("Acquire and release a plain object", "pool acquire + release, 1 thread", MIMALLOC),
+        Row("On the 32nd thread, `kHeap` pool of 256", "pool of 256, on the 32nd thread", MIMALLOC),
+        Row("Released on another thread", "pool acquire, release on another thread", MIMALLOC),
         Row("String pool hit", "string pool hit, 1000 names of 9 to 16 bytes",
-            Measured("Abseil 20220623", "absl::flat_hash_set, no lock")),
+            Measured("Abseil 20220623, unlocked", "absl::flat_hash_set, no lock")),
+        Row("Against a thread-safe set", "string pool hit, 1000 names of 9 to 16 bytes",
+            Measured("Abseil with a mutex", "absl::flat_hash_set, mutex")),
         Row("`FlatMap` insertion", "FlatMap build, per element, numbers",
             Measured("Abseil 20220623", "absl::flat_hash_map")),
         Row("`ArcCache` hit", "ArcCache of 100 numbers, 0 % misses", LRU),
         Row("`ArcCache` miss", "ArcCache of 100 numbers, 100 % misses", LRU),
+        Row("Beside 128 sleeping readers", "ArcCache miss beside 128 sleeping threads",
+            Measured("alone", "without them")),
+        Row("Hit ratio, Zipf 0.99", "ArcCache hit ratio, zipf 0.99", LRU_HITS),
+        Row("Only recent keys", "ArcCache hit ratio, moving window", LRU_HITS),
         Row("Tracker with sampled call sites", "tracker with sampled call sites"),
     ],
     "allocations": ALLOCATIONS,
