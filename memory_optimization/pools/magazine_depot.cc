@@ -33,10 +33,6 @@ constexpr std::chrono::milliseconds kLookAgain(1);
 // A thread is idle if it misses this many visits of the others. They also share the barrier's cost.
 constexpr int kVisitsPerReclaim = 256;
 
-// A first quota is one part in this many of max_idle, so a pool without that bound needs no
-// warm-up.
-constexpr size_t kFirstQuotaShare = 1024;
-
 }  // namespace
 
 MagazineDepot::MagazineDepot(const MagazineDepotOptions& options)
@@ -221,9 +217,12 @@ std::unique_lock<std::mutex> MagazineDepot::Lock() const {
 
 MagazineDepot::Grant MagazineDepot::TryGrant(Magazine* own, CallSite site) {
   if (void* item = TakeIdle(own); item != nullptr) return {.item = item};
+  // A sealed pool aborts on a build, and the caller's reclaimed items may be in another magazine.
+  if (items_ >= options_.max_items || seal_.is_set()) {
+    StealFromOthers(own, DepotRoom() + 1);  // one of them leaves at once
+    if (void* item = TakeIdle(own); item != nullptr) return {.item = item};
+  }
   if (items_ < options_.max_items) return GrantBuild(site);
-  StealFromOthers(own, DepotRoom() + 1);  // one of them leaves at once
-  if (void* item = TakeIdle(own); item != nullptr) return {.item = item};
   if (options_.on_exhausted != OnExhausted::kGrow && options_.on_exhausted != OnExhausted::kHeap) {
     return {};
   }
@@ -262,9 +261,10 @@ void* MagazineDepot::SettleOwn(Magazine* own, const void* returning) {
 }
 
 // Doubles the quota if it can. The depot gives up as much room, so the total stays within max_idle.
+// It starts at one: a larger refill for a thread that needs one item would make the others build.
 void MagazineDepot::Widen(Magazine& own) {
   const size_t most = std::min<size_t>(options_.magazine_items, Magazine::kCapacity);
-  const size_t wanted = std::max<size_t>({1, own.quota, options_.max_idle / kFirstQuotaShare});
+  const size_t wanted = std::max<size_t>(1, own.quota);
   const size_t added = std::min({wanted, most - own.quota, FreeQuota(), DepotRoom()});
   if (added == 0) return;
   if (own.quota == 0) own.next_with_quota = std::exchange(with_quota_, &own);

@@ -116,6 +116,31 @@ TEST(IdleThreadsPoolTest, AnExhaustedPoolStopsSearchingSleepingThreads) {
   pool.depot().Put(only);
 }
 
+TEST(IdleThreadsPoolTest, AThreadThatComesBackDoesNotTakeWhatABusyOneNeeds) {
+  LockCountingPool pool({});
+  for (int i = 0; i < 3; ++i) {
+    pool.Hold(1);
+    std::thread([&] { pool.Hold(200, 500); }).join();
+    EXPECT_EQ(pool.depot().CountItems(), 201U);
+  }
+}
+
+// Reclaiming moves the main thread's item into the other thread's magazine. Building would abort.
+TEST(IdleThreadsPoolTest, ASealedPoolServesAThreadWhoseItemsWereReclaimed) {
+  LockCountingPool pool({});
+  pool.Hold(1);
+  std::vector<void*> held(200);
+  const SleepingThreads busy(1, [&] {
+    pool.Hold(held.size());
+    pool.depot().Seal(true);
+    pool.Hold(held.size(), 500);
+    for (void*& item : held) item = pool.depot().Take().item;
+  });
+  pool.Hold(1);
+  EXPECT_EQ(pool.depot().CountItems(), held.size() + 1);
+  for (void* item : held) pool.depot().Put(item);
+}
+
 // New threads keep reclaiming from the others, which are preempted at any point.
 TEST(IdleThreadsPoolTest, ReclaimingLosesNoItemAndKeepsTheBounds) {
   constexpr size_t kThreads = 6;
