@@ -47,13 +47,6 @@ class FormatTest(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, 'baseline "y"'):
             first_row(Row("A", "a", Measured("Y", "y")), result("a", "x"))
 
-    def test_shows_a_new_row_as_far_as_it_was_measured(self) -> None:
-        row = Row("A", "a", Measured("Y", "y"), is_new=True)
-        self.assertEqual(first_row(row, result("a", "x"), result("a", "y")),
-                         "| A | 1.50 µs | 0.900–2 | Y: 6 µs | 4.00 |")
-        self.assertEqual(first_row(row, result("a", "x")), "| A | 1.50 µs | 0.900–2 |")
-        self.assertNotIn("| A |", table([row, Row("B", "b")], [Run("abc", "m", [result("b")])]))
-
     def test_shows_cpu_time_beside_a_rate_with_the_same_baseline(self) -> None:
         results = (result("a", "y"), result("cpu", "x"), result("cpu", "y", 2))
         self.assertIn("| 4.00 | 1.50 µs vs. 3 µs |", first_row(Row("A", "a", Measured("Y", "y"), "cpu"), *results))

@@ -48,13 +48,12 @@ def with_cpu(row: Row) -> Row:
 TABLES = {
     "headlines": [*ALLOCATIONS, POOL, *COMMITS, PLACE, SLOWEST, HUAWEI, CREATE],
     "service": [
-        with_cpu(Row("Create a VM, 1 call in flight", "CreateVm, 1 in flight", ETCD, is_new=True)),
+        with_cpu(Row("Create a VM, 1 call in flight", "CreateVm, 1 in flight", ETCD)),
         with_cpu(CREATE),
         Row("Their p99 latency", "CreateVm, 64 in flight, p99", ETCD),
         with_cpu(Row("Through a follower", "CreateVm, 64 in flight, through a follower")),
         with_cpu(Row("With mutual TLS", "CreateVm, 64 in flight, mutual TLS")),
-        with_cpu(Row("Linearizable read, 64 in flight", "GetVm, 64 in flight", Measured(ETCD.label, "etcd range"),
-                     is_new=True)),
+        with_cpu(Row("Linearizable read, 64 in flight", "GetVm, 64 in flight", Measured(ETCD.label, "etcd range"))),
         Row("`PlaceVms`, batches of 1,000", "PlaceVms, batches of 1000"),
         Row("Create and delete, 100,000 nodes", "create + delete, five dashboards open, 100,000 nodes"),
     ],

@@ -1,7 +1,6 @@
 """Renders chosen results as Markdown tables."""
 
 import textwrap
-from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from .results import Result, Run, find, find_suffixes
@@ -37,7 +36,6 @@ class Row:
     subject: str
     baseline: Measured | Published | Bound | None = None
     cpu_subject: str | None = None  # of the CPU time per call, which is shown beside this row if it was measured
-    is_new: bool = False  # the stored results may lack this row or its baseline until the next run
 
     def find(self, runs: list[Run]) -> tuple[Run, Result]:
         return find(runs, self.subject, self.baseline.peer if isinstance(self.baseline, Measured) else None)
@@ -77,16 +75,6 @@ def cpu_cell(row: Row, runs: list[Run]) -> str:
     return ours if row.baseline is None or theirs is None else f"{ours} vs. {quantity(theirs, result['unit'])}"
 
 
-def measured_part(row: Row, runs: list[Run]) -> Row | None:
-    if not row.is_new:
-        return row
-    for part in (row, replace(row, baseline=None)):
-        with suppress(ValueError):
-            part.find(runs)
-            return part
-    return None
-
-
 def provenance(rows: list[Row], runs: list[Run]) -> str:
     commits_by_machine: dict[str, list[str]] = {}
     for run, _ in (row.find(runs) for row in rows):
@@ -99,7 +87,6 @@ def provenance(rows: list[Row], runs: list[Run]) -> str:
 def table(rows: list[Row], runs: list[Run]) -> str:
     """Omits empty columns, and ends with the commits and machines of the rows."""
     header = ["Benchmark", "Result", "Range", "Baseline", "Ratio", "Servers' CPU per call"]
-    rows = [part for row in rows if (part := measured_part(row, runs))]
     body = [[*cells(row, runs), cpu_cell(row, runs)] for row in rows]
     used = [i for i in range(len(header)) if any(line[i] for line in body)]
     lines = ["| " + " | ".join(line[i] for i in used) + " |" for line in [header, *body]]
