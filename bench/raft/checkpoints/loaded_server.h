@@ -10,7 +10,7 @@ namespace blixard::bench {
 // random values of 4 KiB. Besides the example's own requests, it takes:
 //
 //   clients KIND     "registered" sessions, 16 clients with retry "terms", or "one-shot" clients
-//                    with terms; starts them anew
+//                    with terms; restarts the clients
 //   fill MIB         writes every key of a map of that size, at full speed
 //   overwrite MIB    writes 1 MiB to random keys of a map of that size
 //   join MIB ID ADDRESS   overwrites 1 MiB/s until the member is a voter and has the log.

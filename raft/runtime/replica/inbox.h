@@ -48,7 +48,7 @@ class Inbox {
   struct Wants {
     bool proposals = true;
     bool reads = true;
-    size_t min_proposals = 1;  // fewer wake nobody, but are taken along with other work
+    size_t min_proposals = 1;  // fewer do not wake the consumer, but go along with other work
   };
 
   explicit Inbox(Bounds bounds) : bounds_(bounds) {}
@@ -74,7 +74,7 @@ class Inbox {
   void PushApplied(ApplyTasks& tasks, Waking waking = Waking::kTaker);
   void PushPlanned(Waking waking);
   void PushSnapshotEvents(SnapshotEvents& events);
-  // Keeps proposals here, and lets them wake nobody, until PushApplied. The hold also ends once the
+  // Keeps proposals queued, without waking a thread, until PushApplied. The hold also ends once the
   // queue is half full, and at the first proposal or take after `until_ns` of the MonotonicClock.
   void HoldProposals(uint64_t until_ns);
   // Ends a Take although nothing has come.
