@@ -1,5 +1,5 @@
-// The invariants of shared/RAFT_SCENARIOS.md over all replicas of a simulated world, checked after
-// every step of every replica from what that step changed.
+// Raft's safety invariants over all replicas of a simulated world, checked after every step of
+// every replica from what that step changed.
 //
 // It sees more than any replica: what each has made durable, who was elected in every term, what
 // was ever committed. The first violation is kept; the world stops at it.
