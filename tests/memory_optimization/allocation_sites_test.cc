@@ -273,14 +273,15 @@ TEST_F(AllocationSitesTest, CountsOfAllThreadsAddUpExactly) {
 TEST_F(AllocationSitesTest, ThePeakIsExactWithOneThread) {
   Track(AllocationTracking::kAllSites);
   constexpr int64_t kHill = 5'000'123;
-  const AllocationReport before = CollectAllocationReport();
-  seen = ::operator new(static_cast<size_t>(before.peak_bytes + kHill));
+  // No report stays alive, because its own size differs from run to run.
+  const int64_t live_bytes = CollectAllocationReport().live_bytes;
+  const int64_t size = CollectAllocationReport().peak_bytes + kHill;
+  seen = ::operator new(static_cast<size_t>(size));
   ::operator delete(seen);
-  const AllocationReport after = CollectAllocationReport();
-  // The reports' own vectors live at the same time, and are small.
-  EXPECT_NEAR(static_cast<double>(after.peak_bytes),
-              static_cast<double>(before.live_bytes + before.peak_bytes + kHill), 300'000);
-  EXPECT_LT(after.live_bytes, before.live_bytes + 300'000);
+  // The threads of earlier tests have left a few bytes that the peak does not include.
+  EXPECT_NEAR(static_cast<double>(CollectAllocationReport().peak_bytes),
+              static_cast<double>(live_bytes + size), 64 << 10);
+  EXPECT_EQ(CollectAllocationReport().live_bytes, live_bytes);
 }
 
 TEST_F(AllocationSitesTest, SampledEstimatesHaveNoBias) {

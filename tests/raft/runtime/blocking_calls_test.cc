@@ -96,16 +96,17 @@ class ManyBlockingCallsTest : public ::testing::Test {
     group_.Elect();
   }
 
-  // Returns once the proposal of each new caller is in an entry.
+  // Returns once the proposal of each new caller is in an entry. They start one at a time, because
+  // after a larger entry, the leader gathers proposals until that entry can be applied.
   void StartCallers(size_t count) {
     for (size_t i = 0; i < count; ++i) {
       callers_.emplace_back([this] {
         const absl::Status status = ProposeAndWait(leader(), "x").status();
         ++(status.ok() ? committed_ : failed_);
       });
+      ReplicaGroup::Await([&] { return leader().Status().counters.proposals == callers_.size(); },
+                          "the caller's proposal");
     }
-    ReplicaGroup::Await([&] { return leader().Status().counters.proposals == callers_.size(); },
-                        "all proposals");
   }
 
   Replica& leader() { return group_.replica(1); }
