@@ -24,6 +24,9 @@ namespace {
 
 constexpr char kRecordVersion = 1;
 constexpr size_t kRecordHeaderBytes = 1 + sizeof(uint32_t);
+constexpr char kWrongDatabaseAdvice[] =
+    "; put back this replica's latest database, never an older copy, or replace the replica while "
+    "a quorum runs";
 
 using Mark = std::array<char, 2 * sizeof(uint64_t)>;
 
@@ -71,10 +74,10 @@ absl::Status CheckMark(const SnapshotMeta& checkpoint, SnapshotSource& source, E
   if (database == mark || database.index > std::max(mark.index, checkpoint.last.index)) {
     return absl::OkStatus();
   }
-  return absl::DataLossError(absl::StrCat(
-      "the database's last entry is index ", database.index.value, " of term ", database.term.value,
-      ", but the checkpoint recorded index ", mark.index.value, " of term ", mark.term.value,
-      " as durable; restore the right database, or replace the replica"));
+  return absl::DataLossError(
+      absl::StrCat("the database's last entry is index ", database.index.value, " of term ",
+                   database.term.value, ", but the checkpoint recorded index ", mark.index.value,
+                   " of term ", mark.term.value, " as durable", kWrongDatabaseAdvice));
 }
 
 absl::Status NotOpened() {
@@ -120,10 +123,10 @@ absl::Status DurableStateMachine::ExecuteOrReplay(EntryId id, absl::string_view 
     return absl::OkStatus();
   }
   if (!stored.ok() && !absl::IsNotFound(stored.status())) return stored.status();
-  return absl::DataLossError(absl::StrCat(
-      "the database has passed index ", id.index.value,
-      " but lacks that entry's outcomes, so it is damaged or belongs to another log; restore the "
-      "right database, or replace the replica"));
+  return absl::DataLossError(
+      absl::StrCat("the database has passed index ", id.index.value,
+                   " but lacks that entry's outcomes, so it is damaged or belongs to another log",
+                   kWrongDatabaseAdvice));
 }
 
 std::unique_ptr<StateView> DurableStateMachine::Freeze() {

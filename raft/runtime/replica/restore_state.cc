@@ -33,7 +33,8 @@ absl::StatusOr<EntryId> OpenDatabase(const DiskState& disk, StateMachine& state_
   return absl::DataLossError(absl::StrCat(
       "the database's last entry, index ", last->index.value, " of term ", last->term.value,
       ", is not in the log, which ends at index ", LastOf(disk.log).index.value,
-      "; restore the directory that belongs to it, or replace the replica with an empty database"));
+      "; put back this replica's latest directory, never an older copy, or replace the replica "
+      "while a quorum runs. Keep the database until then: it may be the only copy"));
 }
 
 absl::Status RestoreMachine(const DiskState& disk, StateMachine& state_machine) {

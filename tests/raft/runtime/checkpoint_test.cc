@@ -27,7 +27,15 @@
 namespace blixard::raft {
 namespace {
 
+using ::testing::AllOf;
 using ::testing::HasSubstr;
+
+// An older copy loses acknowledged writes, and a replacement without a quorum loses the only copy.
+auto IsDataLossWithSafeAdvice(const char* cause) {
+  return StatusIs(
+      absl::StatusCode::kDataLoss,
+      AllOf(HasSubstr(cause), HasSubstr("never an older copy"), HasSubstr("while a quorum runs")));
+}
 
 // Replica 1 founds the group alone. The others can be added as learners.
 class CheckpointTest : public ::testing::Test {
@@ -188,8 +196,8 @@ TEST_F(CheckpointTest, WipedDirectoryIsRefusedAlsoBeforeTheFirstCheckpoint) {
   AddMore(1);
   Stop();
   std::filesystem::remove_all(Path(1));
-  EXPECT_THAT(Start(), StatusIs(absl::StatusCode::kDataLoss, HasSubstr("is not in the log")));
-  EXPECT_THAT(Start(), StatusIs(absl::StatusCode::kDataLoss, HasSubstr("is not in the log")));
+  EXPECT_THAT(Start(), IsDataLossWithSafeAdvice("is not in the log"));
+  EXPECT_THAT(Start(), IsDataLossWithSafeAdvice("is not in the log"));
   config_.checkpoints = false;
   EXPECT_THAT(Start(), StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("start empty")));
 }
@@ -206,7 +214,7 @@ TEST_F(CheckpointTest, DatabaseThatIsBehindOrOfAnotherLogIsRefused) {
   for (const EntryId last : {EntryId{}, old.last, EntryId{right.last.term + 1, right.last.index},
                              EntryId{right.last.term, right.last.index + 1}}) {
     database_.rows.last = last;
-    EXPECT_THAT(Start(), StatusIs(absl::StatusCode::kDataLoss, HasSubstr("database's last entry")));
+    EXPECT_THAT(Start(), IsDataLossWithSafeAdvice("database's last entry"));
   }
   database_.rows = right;
   ASSERT_THAT(Start(), IsOk());
@@ -224,7 +232,7 @@ TEST_F(CheckpointTest, OtherGroupsDatabaseWithTheSameIndexAndTermStopsTheReplay)
   Stop();
   database_.rows.outcomes.begin()->second = other.outcomes.begin()->second;
   ASSERT_THAT(Start(), IsOk());
-  EXPECT_THAT(AwaitFailure(), StatusIs(absl::StatusCode::kDataLoss, HasSubstr("another log")));
+  EXPECT_THAT(AwaitFailure(), IsDataLossWithSafeAdvice("another log"));
 }
 
 TEST_F(CheckpointTest, StartWithoutTheOptionRefusesACheckpoint) {
