@@ -186,9 +186,10 @@ sed -n '/^    \[nodes/,/^    probe/p' printed >>"$home/prod/fence.toml"
 step 2 | sed -n '/^levels/s/10.2.0.1/10.2.0.4/p' >>"$home/prod/fence.toml"
 type_in "$(step 3)"
 run_printed 'cluster remove'
-type_in "$(step 6 | sed 's/in a b c/in a c d/')"
+type_in "$(step 6 | sed 's/in a b c/in d/')"
 run_printed 'cluster add'
 run_printed 'cluster promote'
+type_in "$(step 6 | sed 's/in a b c/in a c/')"
 run_printed 'node set'
 type_in "$(grep 'blixard-fence --check' printed)"
 shows 'rack=r1' node get a || fail "want the operator's label kept"

@@ -34,6 +34,18 @@ class LaterRunsTest(WorkstationTest):
                 self.assertEqual(steps[-1], f"for m in {replicas}; do "
                                             f"ssh root@$m runuser -u blixard -- blixard-fence --check {hosts}; done")
 
+    def test_running_replicas_restart_only_after_the_new_ones_vote(self) -> None:
+        self.generate("--replica a=127.0.0.1 b=127.0.0.2 c=127.0.0.3")
+        for flags, expected in [
+            ("--remove b --replica d=127.0.0.4", ["remove 2", "to d", "add 4", "promote 4", "to each other machine"]),
+            ("--replica e=127.0.0.5 f=127.0.0.6",
+             ["to e, f", "add 5", "promote 5", "add 6", "promote 6", "to each other machine"]),
+            ("--remove e", ["remove 5", "to each machine"]),
+        ]:
+            with self.subTest(flags):
+                steps = "\n".join(self.steps(flags))
+                self.assertEqual(re.findall(r"(?:remove|add|promote) \d|to .*(?=, and run)", steps), expected)
+
     def test_a_new_host_gets_its_entry_for_fence_toml(self) -> None:
         self.assertNotIn("blixard-fence", self.generate("--replica a=127.0.0.1"))  # there is no host to check
         self.assertNotIn("[nodes", self.generate("--host b=127.0.0.2"))
