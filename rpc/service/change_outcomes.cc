@@ -77,9 +77,13 @@ grpc::Status NotRaisedStatus(const Request& request) {
               "members); nothing was done, retry later")};
 }
 
+// Never advises deleting the VMs: that releases their disks, also while they wait for a recovery.
 grpc::Status NotEmptyStatus(const Request& request) {
+  const char* const advice = request.op == scheduler::RequestOp::kRemoveNode
+                                 ? "drain it first, or see cluster problems if it is fenced"
+                                 : "take them out of it first";
   return {grpc::StatusCode::FAILED_PRECONDITION,
-          absl::StrCat("cannot remove ", Subject(request), " while it has VMs; delete them first")};
+          absl::StrCat("cannot remove ", Subject(request), " while it has VMs; ", advice)};
 }
 
 grpc::Status UnsuitableStatus(const Request& request) {

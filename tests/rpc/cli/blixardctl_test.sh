@@ -107,7 +107,7 @@ expect 0 '"consistency":"CONSISTENCY_STALE"' --output json node list --stale
 expect 1 'VM "other" not found' vm get other
 expect 0 '"vcpu_milli":1500' --output json vm list
 expect 0 "1.5/4" node list
-expect 1 "cannot remove node \"n1\" while it has VMs" node remove n1
+expect 1 "cannot remove node \"n1\" while it has VMs; drain it first" node remove n1
 expect 0 "deleted" vm delete web
 expect 1 "VM \"web\" not found" vm delete web
 expect 0 "removed" node remove n1
@@ -131,7 +131,7 @@ expect 1 'VM "db-3" not found' vm get db-3
 expect 0 "db-3                     placed on west" \
   vm place db-1 db-2 db-3 --all --group db --vcpu 4 --memory-gib 8 --tolerate dedicated=db
 expect 0 "anti-affinity by zone" group list
-expect 1 "cannot remove group \"db\" while it has VMs" group remove db
+expect 1 "cannot remove group \"db\" while it has VMs; take them out of it first" group remove db
 expect 1 "placement group not found (requested: web)" vm create web --vcpu 1 --memory-gib 1 --group web
 expect 1 "node \"east\" not found" vm create web --vcpu 1 --memory-gib 1 --node east
 expect 2 'want KEY=VALUE, KEY!=VALUE' vm create web --vcpu 1 --memory-gib 1 --require "zone north"
