@@ -268,7 +268,7 @@ class ProcessesTest(unittest.TestCase):
         self.assertEqual(len(replica.rows()), 2 * SNAPSHOT_ENTRIES)
 
         (replica.directory / "map.sqlite").rename(self.directory / "saved")
-        self.check_refused(replica, "restore the right database")
+        self.check_refused(replica, "put back this replica's latest database")
         (self.directory / "saved").rename(replica.directory / "map.sqlite")
         replica.start()
         self.assertEqual(self.insist("get key50"), "ok v")
