@@ -114,7 +114,11 @@ class Answer final : public ProposalListener, public ReadListener {
     Set(absl::UnavailableError("no leader confirmed the read; retry later"));
   }
 
-  void OnRequestEnd(const absl::Status& status) { status.ok() ? Set(std::string()) : Set(status); }
+  // A copy of `status` would share its message with the replica's thread, through a reference count
+  // in Abseil's library that ThreadSanitizer cannot see.
+  void OnRequestEnd(const absl::Status& status) {
+    status.ok() ? Set(std::string()) : Set(absl::Status(status.code(), status.message()));
+  }
 
   // Nothing when none came within `limit`.
   std::optional<absl::StatusOr<std::string>> Await(absl::Duration limit) {
