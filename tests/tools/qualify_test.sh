@@ -47,7 +47,7 @@ commit
 
 qualify 0 --list
 expect "$ran" ''
-expect "$output" '*mutants*18*tools/test --guards=mutants*'
+expect "$output" '*mutants* 9 *tools/test --guards=mutants*'
 for wrong in "mutants bogus" --bogus "--list --restart" @; do
   # shellcheck disable=SC2086
   qualify 2 $wrong
