@@ -96,6 +96,10 @@ absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> ReplicaOnDisk::Make(
   std::unique_ptr<ReplicaOnDisk> made(new ReplicaOnDisk);
   if (absl::Status there = MakeDirectories(made->files_, disk.directory); !there.ok()) return there;
   absl::StatusOr<OpenedWal> log = OpenLog(made->files_, config, disk, shared != nullptr);
+  if (config.checkpoints && absl::IsDataLoss(log.status())) {
+    return absl::DataLossError(absl::StrCat(
+        log.status().message(), ". Keep the database: it may be newer than any other copy"));
+  }
   if (!log.ok()) return log.status();
   made->wal_ = std::move(log->wal);
   if (snapshot_files == nullptr) snapshot_files = &made->files_;

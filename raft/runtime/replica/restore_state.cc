@@ -11,6 +11,11 @@
 namespace blixard::raft {
 namespace {
 
+// The database often lies beside the log, where emptying the directory would delete it.
+const char* DatabaseAdvice(const DiskState& disk) {
+  return disk.checkpoints ? ". Keep the database until then: it may be the only copy" : "";
+}
+
 // The core hands out an entry only once it is durable in the local log (RaftLog::Applicable). So no
 // crash leaves the database with an entry that the log lacks, unless a snapshot covers it.
 bool AccountsFor(const DiskState& disk, EntryId database) {
@@ -34,7 +39,8 @@ absl::StatusOr<EntryId> OpenDatabase(const DiskState& disk, StateMachine& state_
       "the database's last entry, index ", last->index.value, " of term ", last->term.value,
       ", is not in the log, which ends at index ", LastOf(disk.log).index.value,
       "; put back this replica's latest directory, never an older copy, or replace the replica "
-      "while a quorum runs. Keep the database until then: it may be the only copy"));
+      "while a quorum runs",
+      DatabaseAdvice(disk)));
 }
 
 absl::Status RestoreMachine(const DiskState& disk, StateMachine& state_machine) {
@@ -59,7 +65,8 @@ absl::StatusOr<RestoredLog> RestoreState(DiskState disk, StateMachine& state_mac
     return absl::DataLossError(
         absl::StrCat("the log has ", log.entries.size(),
                      " entries, but the snapshot with its membership is missing; restore the "
-                     "snapshot or replace the replica, starting from an empty directory"));
+                     "snapshot or replace the replica, starting from an empty directory",
+                     DatabaseAdvice(disk)));
   }
   const EntryId last = disk.snapshot->last;
   if (last.index < log.base.index) {
@@ -67,7 +74,8 @@ absl::StatusOr<RestoredLog> RestoreState(DiskState disk, StateMachine& state_mac
         absl::StrCat("the log is compacted up to index ", log.base.index.value,
                      ", but the latest snapshot is at index ", last.index.value,
                      ", so entries are missing; restore the snapshot or replace the replica, "
-                     "starting from an empty directory"));
+                     "starting from an empty directory",
+                     DatabaseAdvice(disk)));
   }
   const absl::StatusOr<EntryId> database = OpenDatabase(disk, state_machine);
   if (!database.ok()) return database.status();

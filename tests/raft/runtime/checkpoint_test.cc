@@ -29,6 +29,7 @@ namespace {
 
 using ::testing::AllOf;
 using ::testing::HasSubstr;
+using ::testing::Not;
 
 // An older copy loses acknowledged writes, and a replacement without a quorum loses the only copy.
 auto IsDataLossWithSafeAdvice(const char* cause) {
@@ -200,6 +201,23 @@ TEST_F(CheckpointTest, WipedDirectoryIsRefusedAlsoBeforeTheFirstCheckpoint) {
   EXPECT_THAT(Start(), IsDataLossWithSafeAdvice("is not in the log"));
   config_.checkpoints = false;
   EXPECT_THAT(Start(), StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("start empty")));
+}
+
+// These errors advise an empty directory, which is where many programs keep their database too.
+TEST_F(CheckpointTest, LossOfTheSnapshotsOrTheLogAdvisesToKeepTheDatabase) {
+  Found();
+  for (int i = 0; i < 3; ++i) {
+    AddMore(2);
+    Checkpoint();
+  }
+  Stop();
+  for (const char* lost : {"/snapshots", "/wal"}) {
+    std::filesystem::remove_all(Path(1) + lost);
+    config_.checkpoints = true;
+    EXPECT_THAT(Start(), StatusIs(absl::StatusCode::kDataLoss, HasSubstr("Keep the database")));
+    config_.checkpoints = false;
+    EXPECT_THAT(Start(), StatusIs(absl::StatusCode::kDataLoss, Not(HasSubstr("database"))));
+  }
 }
 
 TEST_F(CheckpointTest, DatabaseThatIsBehindOrOfAnotherLogIsRefused) {
