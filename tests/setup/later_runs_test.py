@@ -46,6 +46,11 @@ class LaterRunsTest(WorkstationTest):
                 steps = "\n".join(self.steps(flags))
                 self.assertEqual(re.findall(r"(?:remove|add|promote) \d|to .*(?=, and run)", steps), expected)
 
+    def test_the_list_overrides_the_steps_of_the_run_that_it_asks_for(self) -> None:
+        self.generate("--replica a=127.0.0.1 b=127.0.0.2 c=127.0.0.3")
+        self.assertIn("ignore the steps that it prints", self.steps("--remove b --machine d=127.0.0.4")[0])
+        self.assertNotIn("cluster add", self.generate())
+
     def test_a_new_host_gets_its_entry_for_fence_toml(self) -> None:
         self.assertNotIn("blixard-fence", self.generate("--replica a=127.0.0.1"))  # there is no host to check
         self.assertNotIn("[nodes", self.generate("--host b=127.0.0.2"))
