@@ -196,8 +196,12 @@ class ProcessesTest(unittest.TestCase):
             victim.process.kill()
             if "full" in receiver.unfinished_snapshots():
                 hit.add("receiving" if victim is receiver else "sending")
+        elif moment == "checkpoint":
+            victim.kill_at = ("sync", 0.002 * delay)
+            # With no log retained, a follower can get snapshot after snapshot and take no checkpoint (docs/raft.md).
+            wait_until(lambda: victim.process.poll() is not None or victim.step == "install", moment)
         else:
-            victim.kill_at = ("sync", 0.002 * delay) if moment == "checkpoint" else ("install", 0.02 * delay)
+            victim.kill_at = ("install", 0.02 * delay)
             wait_until(lambda: victim.process.poll() is not None, moment)
         self.assertEqual(victim.kill(), -9, "".join(victim.log))
         if victim.step == "sync" or "checkpoint" in victim.unfinished_snapshots():
