@@ -235,7 +235,7 @@ std::string SeedWithSpares(uint64_t entries, uint64_t compact_through, bool unfi
     segments.push_back(content);
   }
   CHECK(!spares.empty() && spares.size() <= 3) << spares.size();
-  if (unfinished) spares.push_back(std::string(1024, '\0') + "half");
+  if (unfinished) spares.emplace_back(1024, '\0').append("half");
   const uint64_t shape =
       (first - 1) | (spares.size() - (unfinished ? 1 : 0)) << 3 | (unfinished ? 32 : 0);
   std::string seed(1, static_cast<char>(shape));

@@ -30,7 +30,7 @@ namespace blixard::memory {
 namespace {
 
 // Keeps an allocation, and the frame of a function that would end in a tail call.
-void Keep(const void* memory) { asm volatile("" : : "r"(memory) : "memory"); }
+void Keep(void* memory) { asm volatile("" : : "r"(memory) : "memory"); }
 
 // Allocates in containers, libstdc++ and libc.
 [[gnu::noinline]] void IndexInventory() {

@@ -21,8 +21,9 @@ if command -v valgrind >/dev/null; then
   expect "valgrind lists an object that is out, with who acquired it" $?
   [ -z "$(listed well)" ]
   expect "valgrind lists nothing of a pool that has all its objects" $?
+  # The demangled name, because g++ also names a static initializer after this function.
   valgrind --quiet --tool=callgrind --callgrind-out-file=profile "$program" well &&
-    grep -q MemoryToolWatches profile && ! grep -q NoteLive profile
+    grep -q MemoryToolWatches profile && ! grep -q '::NoteLive(' profile
   expect "callgrind profiles a pool that records nothing, as in production" $?
 else
   echo "skipped: no valgrind here"

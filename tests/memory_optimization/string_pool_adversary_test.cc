@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "memory_optimization/string_pool.h"
 
 #define XXH_STATIC_LINKING_ONLY  // for the published secret's derivation from a seed
@@ -86,7 +87,7 @@ TEST(StringPoolAdversaryTest, IntegersShiftedUpAreNoDearer) {
 std::vector<std::string> KeysWithFixedWords(uint64_t first, uint64_t third) {
   std::vector<std::string> keys;
   for (uint64_t i = 0; i < kKeys; ++i) {
-    keys.push_back(Word(first) + Word(i * 0x9e3779b97f4a7c15u) + Word(third) + Word(~i));
+    keys.push_back(absl::StrCat(Word(first), Word(i * 0x9e3779b97f4a7c15u), Word(third), Word(~i)));
   }
   return keys;
 }

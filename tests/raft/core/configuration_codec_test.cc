@@ -170,7 +170,9 @@ TEST(ConfigurationCodecTest, TheLargestFitsTheBound) {
   for (uint64_t id = 1; id <= kMaxMembers; ++id) {
     joint.outgoing.push_back(ReplicaId{id});
     (id == 1 ? joint.voters : joint.learners_next).push_back(ReplicaId{id});
-    joint.addresses.push_back({.id = ReplicaId{id}, .address = std::string(kMaxAddressBytes, 'a')});
+    // Not a temporary: g++ 12 warns falsely about moving a string of this length.
+    joint.addresses.push_back({.id = ReplicaId{id}});
+    joint.addresses.back().address.assign(kMaxAddressBytes, 'a');
   }
   joint.feature_level = {.raft = 1, .state_machine = 1};
   joint.identity = GroupIdentity{1};

@@ -89,7 +89,7 @@ TEST(AccessTest, OnlyReplicasRelayHeartbeats) {
 }
 
 std::string TenantOf(std::vector<std::string> uris) {
-  return std::string(Access("").Identify({.uris = std::move(uris)}, "")->tenant);
+  return std::string(Access("").Identify(ShownCertificate{.uris = std::move(uris)}, "")->tenant);
 }
 
 TEST(AccessTest, ATenantsNameStandsBehindThePrefix) {
@@ -130,8 +130,9 @@ TEST(AccessTest, ATokenStandsForItsRole) {
   EXPECT_EQ(known->tenant, "blue");
   EXPECT_EQ(known->name, "ci");
   for (const char* other : {"Bearer test-token2", "Bearer ", "test-token", "Basic test-token"}) {
-    EXPECT_EQ(access.Identify({.uris = {"blixard:operator"}}, other).status().code(),
-              absl::StatusCode::kUnauthenticated)
+    EXPECT_EQ(
+        access.Identify(ShownCertificate{.uris = {"blixard:operator"}}, other).status().code(),
+        absl::StatusCode::kUnauthenticated)
         << other;
   }
   EXPECT_EQ(access.Identify(nobody, "")->role, Role::kNone);

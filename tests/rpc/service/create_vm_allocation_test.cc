@@ -49,6 +49,12 @@ void SelectZones(v1::LabelExpression& selector, uint64_t zones) {
   for (uint64_t i = 0; i < zones; ++i) selector.add_values(Zone(i));
 }
 
+// g++ 12 warns falsely when the map makes a long key from a literal.
+void SetLabel(google::protobuf::Map<std::string, std::string>& labels, const std::string& key,
+              const std::string& value) {
+  labels[key] = value;
+}
+
 // Of five requests, three have a group, a selector, three labels and their own lifetime. One has
 // only a size, and one has other constraints.
 v1::CreateVmRequest NumberedVm(uint64_t number) {
@@ -56,7 +62,7 @@ v1::CreateVmRequest NumberedVm(uint64_t number) {
   if (number % 5 == 1) return vm;
   v1::VmNeeds& needs = *vm.mutable_needs();
   needs.set_lifetime_s(static_cast<uint32_t>(3600 + number));
-  (*vm.mutable_labels())["example.com/instance"] = vm.name();
+  SetLabel(*vm.mutable_labels(), "example.com/instance", vm.name());
   if (number % 5 == 3) {
     SelectZones(*needs.add_preferred()->mutable_expression(), 1);
     needs.add_tolerations()->set_key("example.com/maintenance");
@@ -64,8 +70,8 @@ v1::CreateVmRequest NumberedVm(uint64_t number) {
   }
   needs.add_groups(kGroup);
   SelectZones(*needs.add_required(), 3);
-  (*vm.mutable_labels())["example.com/component"] = "frontend-web-server";
-  (*vm.mutable_labels())["example.com/environment"] = "production-europe";
+  SetLabel(*vm.mutable_labels(), "example.com/component", "frontend-web-server");
+  SetLabel(*vm.mutable_labels(), "example.com/environment", "production-europe");
   return vm;
 }
 
@@ -125,7 +131,7 @@ class CreateVmAllocationTest : public ServiceCluster {
       node.set_name(absl::StrCat("node-with-a-long-name-", i));
       node.mutable_capacity()->set_vcpu_milli(1000);
       node.mutable_capacity()->set_memory_mib(1000);
-      (*node.mutable_traits()->mutable_labels())[kZoneKey] = Zone(i);
+      SetLabel(*node.mutable_traits()->mutable_labels(), kZoneKey, Zone(i));
       client.Prepare("RegisterNode", node);
     }
     v1::SetGroupRequest group;

@@ -158,14 +158,15 @@ TEST_P(RequestIdsTest, AVmThatWasDeletedMeanwhileIsNotPlacedAgain) {
 
 TEST_P(RequestIdsTest, AnIdThatStandsForAnotherRequestIsRefused) {
   Raise();
-  ASSERT_EQ(Ask({.sequence = 1, .name = "first"}).code, OutcomeCode::kOk);
-  EXPECT_EQ(Ask({.sequence = 1, .name = "second"}).code, OutcomeCode::kIdReused);
+  ASSERT_EQ(Ask(Asked{.sequence = 1, .name = "first"}).code, OutcomeCode::kOk);
+  EXPECT_EQ(Ask(Asked{.sequence = 1, .name = "second"}).code, OutcomeCode::kIdReused);
   EXPECT_EQ(earlier_, "3 first");
   EXPECT_FALSE(Exists("second"));
   EXPECT_EQ(Ask({.op = RequestOp::kDeleteVm, .sequence = 1, .name = "first"}).code,
             OutcomeCode::kIdReused);
   EXPECT_TRUE(Exists("first"));
-  EXPECT_EQ(Ask({.sequence = 1, .name = "first"}).code, OutcomeCode::kOk) << "the first one's own";
+  EXPECT_EQ(Ask(Asked{.sequence = 1, .name = "first"}).code, OutcomeCode::kOk)
+      << "the first one's own";
 }
 
 TEST_P(RequestIdsTest, TwoRequestsUnderOneIdInOneEntryAreToldApart) {
@@ -250,11 +251,11 @@ TEST_P(RequestIdsAtTheBoundTest, NewRequestsAreRefusedAndOldOnesKnown) {
   const Asked create = {.sequence = 1};
   const Outcome first = Ask(create);
   AskForOthers(1500);
-  EXPECT_EQ(Ask({.sequence = 2, .name = "new"}).code, OutcomeCode::kBusy);
+  EXPECT_EQ(Ask(Asked{.sequence = 2, .name = "new"}).code, OutcomeCode::kBusy);
   EXPECT_FALSE(Exists("new"));
   EXPECT_EQ(Ask(create), first);
   Pass(121);
-  EXPECT_EQ(Ask({.sequence = 2, .name = "new"}).code, OutcomeCode::kOk) << "the same id";
+  EXPECT_EQ(Ask(Asked{.sequence = 2, .name = "new"}).code, OutcomeCode::kOk) << "the same id";
 }
 
 TEST_P(RequestIdsAtTheBoundTest, AClientThatSaysWhatItHasNeverReachesIt) {

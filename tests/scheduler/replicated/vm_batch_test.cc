@@ -107,7 +107,9 @@ TEST(UpdatesTest, OnlyWhatIsGivenChanges) {
     EncodeVmUpdate(update, bytes);
     EXPECT_EQ(DecodeVmUpdate(bytes), update);
     const std::string longer = bytes + "x";
-    if (!update.labels) EXPECT_EQ(DecodeVmUpdate(longer), std::nullopt);
+    if (!update.labels) {
+      EXPECT_EQ(DecodeVmUpdate(longer), std::nullopt);
+    }
   }
 }
 
