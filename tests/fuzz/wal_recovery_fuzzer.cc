@@ -235,6 +235,7 @@ std::string SeedWithSpares(uint64_t entries, uint64_t compact_through, bool unfi
     segments.push_back(content);
   }
   CHECK(!spares.empty() && spares.size() <= 3) << spares.size();
+  // Not a temporary: g++ 12 warns falsely about moving a string of this length.
   if (unfinished) spares.emplace_back(1024, '\0').append("half");
   const uint64_t shape =
       (first - 1) | (spares.size() - (unfinished ? 1 : 0)) << 3 | (unfinished ? 32 : 0);
