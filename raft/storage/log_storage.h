@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "raft/core/entry.h"
 #include "raft/core/types.h"
@@ -42,7 +43,34 @@ struct LogSpace {
   bool low() const { return free_bytes < wanted_bytes; }
 };
 
-// Used by one thread at a time, except the last seven calls. The first error that leaves the disk
+// Reads a log back from its disk, so that a leader can send a peer the entries that have left its
+// memory. Thread-safe. No error is final. Only Read and ReleaseOldest may wait for the disk.
+class LogHistory {
+ public:
+  virtual ~LogHistory() = default;
+
+  // The lowest `after` that Read accepts.
+  virtual LogIndex first() const = 0;
+
+  // Appends the entry that follows `after` to `entries`, and as many more up to `through` as one
+  // read gives. The caller knows them to be committed and durable. Returns the term of `after`.
+  // kNotFound if they are gone. kResourceExhausted and a shortage of descriptors are retried.
+  virtual absl::StatusOr<Term> Read(LogIndex after, LogIndex through,
+                                    std::vector<Entry>& entries) const = 0;
+
+  // Until the next call, the entries after `index` stay readable in spite of CompactThrough. With
+  // nullopt, none do. PrepareStep deletes what is no longer needed. A restart, and a write that
+  // finds the disk full, may give all of them up.
+  virtual void KeepAfter(std::optional<LogIndex> index) = 0;
+
+  // The disk space that only KeepAfter has saved from deletion. An atomic load.
+  virtual uint64_t kept_bytes() const = 0;
+
+  // Deletes the oldest file of kept_bytes, even if it is needed. False if there is none.
+  virtual bool ReleaseOldest() = 0;
+};
+
+// Used by one thread at a time, except the last eight calls. The first error that leaves the disk
 // in doubt is final: every later call returns that same error and touches the disk no more (a
 // repeated fsync may claim success for data that is gone; CockroachDB #37102), so the replica has
 // to stop. Not final, with nothing taken and the log as it was: kInvalidArgument, and
@@ -110,6 +138,10 @@ class LogStorage {
 
   // From any thread.
   virtual LogStorageStats stats() const = 0;
+
+  // From any thread; always the same, and owned by the storage. With the default, a peer that needs
+  // entries which have left the leader's memory gets a snapshot. A wrapper should forward this.
+  virtual LogHistory* history() { return nullptr; }
 };
 
 }  // namespace blixard::raft

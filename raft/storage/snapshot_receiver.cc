@@ -10,7 +10,6 @@
 #include "raft/core/checksum.h"
 #include "raft/core/configuration_codec.h"
 #include "raft/core/snapshot_meta.h"
-#include "raft/storage/descriptor_shortage.h"
 
 namespace blixard::raft {
 
@@ -39,6 +38,8 @@ void SnapshotReceiver::OnChunk(const SnapshotChunk& chunk) {
     return AnswerOther(chunk, SnapshotAckKind::kInstalled);
   }
   if (chunk.transfer < transfer_) return AnswerOther(chunk, SnapshotAckKind::kRefused);
+  // The rest of the window would otherwise replace the refusal by a kRestart.
+  if (chunk.transfer == transfer_ && is_refused_) return Answer(SnapshotAckKind::kRefused, 0);
   if (!Join(chunk)) return;
   Accept(chunk);
   Proceed();
@@ -53,7 +54,10 @@ bool SnapshotReceiver::IsSameStream(const SnapshotChunk& chunk) const {
 // received now.
 bool SnapshotReceiver::Join(const SnapshotChunk& chunk) {
   const bool is_new = chunk.transfer > transfer_;
-  if (is_new) ack_.reset();
+  if (is_new) {
+    ack_.reset();
+    is_refused_ = false;
+  }
   transfer_ = chunk.transfer;
   sender_ = chunk.route.from;
   if (IsSameStream(chunk)) return true;
@@ -78,9 +82,9 @@ void SnapshotReceiver::Begin(const SnapshotChunk& chunk) {
   }
   absl::StatusOr<std::unique_ptr<SnapshotWriter>> writer =
       store_.Create({.last = chunk.snapshot, .configuration = *std::move(configuration)});
-  LOG_IF(WARNING, IsDescriptorShortage(writer.status()))
-      << "cannot receive a snapshot yet: " << writer.status().message();
-  if (!writer.ok()) return Answer(SnapshotAckKind::kRefused, 0);
+  const absl::Status room =
+      writer.ok() ? (*writer)->CheckRoomForAll(chunk.stream_bytes) : writer.status();
+  if (!room.ok()) return Refuse(room);
   writer_ = *std::move(writer);
   stream_bytes_ = chunk.stream_bytes;
   stream_crc32c_ = chunk.stream_crc32c;
@@ -101,7 +105,7 @@ void SnapshotReceiver::Accept(const SnapshotChunk& chunk) {
 void SnapshotReceiver::Proceed() {
   const absl::StatusOr<size_t> written = writer_->WriteSome(
       static_cast<size_t>(std::min<uint64_t>(budget_.left(), writer_->pending_bytes())));
-  if (!written.ok()) return GiveUp(SnapshotAckKind::kRefused);
+  if (!written.ok()) return Refuse(written.status());
   budget_.Spend(*written);
   if (writer_->stream_bytes() == stream_bytes_ && writer_->pending_bytes() == 0) return Finish();
   Answer(SnapshotAckKind::kProgress, writer_->settled_bytes());
@@ -110,9 +114,17 @@ void SnapshotReceiver::Proceed() {
 void SnapshotReceiver::Finish() {
   // Every chunk was intact, so two senders had different bytes for one state, or one cannot read
   // its disk.
-  if (writer_->stream_crc32c() != stream_crc32c_) return GiveUp(SnapshotAckKind::kRefused);
-  if (!writer_->Commit().ok()) return GiveUp(SnapshotAckKind::kRefused);
+  if (writer_->stream_crc32c() != stream_crc32c_)
+    return Refuse(absl::DataLossError("its checksum does not match"));
+  if (absl::Status committed = writer_->Commit(); !committed.ok()) return Refuse(committed);
   GiveUp(SnapshotAckKind::kInstalled);
+}
+
+void SnapshotReceiver::Refuse(const absl::Status& reason) {
+  LOG(WARNING) << "replica " << self_.id << " of cluster " << self_.cluster
+               << " cannot receive a snapshot yet: " << reason.message();
+  is_refused_ = true;
+  GiveUp(SnapshotAckKind::kRefused);
 }
 
 void SnapshotReceiver::GiveUp(SnapshotAckKind kind) {

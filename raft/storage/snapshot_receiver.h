@@ -20,6 +20,8 @@ namespace blixard::raft {
 // not written: at most window_bytes from a sender that keeps the rules, the store's
 // max_pending_bytes from any. Chunks for others, or damaged on the way, are dropped.
 //
+// A snapshot that the disk has no room for is refused at its first chunk. Refusals are logged.
+//
 // A receiver that begins anew begins at 0: the store forgets what was never finished.
 class SnapshotReceiver {
  public:
@@ -54,6 +56,7 @@ class SnapshotReceiver {
   void Accept(const SnapshotChunk& chunk);
   void Proceed();
   void Finish();
+  void Refuse(const absl::Status& reason);
   void GiveUp(SnapshotAckKind kind);
   void Answer(SnapshotAckKind kind, uint64_t received);
   void AnswerOther(const SnapshotChunk& chunk, SnapshotAckKind kind);
@@ -66,6 +69,7 @@ class SnapshotReceiver {
   // The transfer that counts: the latest one heard of, and who sends it.
   TransferId transfer_;
   ReplicaId sender_ = kNoReplica;
+  bool is_refused_ = false;
   // What it carries, while it is being received.
   std::unique_ptr<SnapshotWriter> writer_;
   uint64_t stream_bytes_ = 0;

@@ -82,9 +82,10 @@ void SnapshotSender::OnAck(const SnapshotAck& ack) {
       acked_ = 0;
       return SendAgain();
     case SnapshotAckKind::kRefused:
-      return Fail(absl::UnavailableError(absl::StrCat("replica ", static_cast<uint64_t>(route_.to),
-                                                      " refused the snapshot of entry ",
-                                                      reader_->meta().last.index.value)));
+      is_refused_ = true;
+      return Fail(absl::UnavailableError(absl::StrCat(
+          "replica ", static_cast<uint64_t>(route_.to), " refused the snapshot of entry ",
+          reader_->meta().last.index.value, ", which has ", total_, " bytes; see its log")));
   }
 }
 

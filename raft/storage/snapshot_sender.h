@@ -45,6 +45,7 @@ class SnapshotSender {
   const absl::Status& status() const { return status_; }
   // The transfer failed because of the local file, not because of the peer.
   bool read_failed() const { return read_failed_; }
+  bool is_refused() const { return is_refused_; }  // by the peer
   // It failed because the peer did not acknowledge chunks that had left the send queue.
   bool is_unanswered() const { return idle_ticks_ >= options_.timeout_ticks; }
 
@@ -69,6 +70,7 @@ class SnapshotSender {
   State state_ = State::kSending;
   absl::Status status_;
   bool read_failed_ = false;
+  bool is_refused_ = false;
   uint64_t acked_ = 0;       // the receiver has everything before
   uint64_t next_ = 0;        // to be sent; from acked_ on
   uint64_t high_water_ = 0;  // next_ was here once

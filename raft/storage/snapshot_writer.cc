@@ -85,7 +85,9 @@ absl::StatusOr<size_t> SnapshotWriter::WriteSome(size_t max_bytes) {
 }
 
 absl::Status SnapshotWriter::WriteFront(size_t bytes) {
-  if (absl::Status room = CheckRoom(bytes); !room.ok()) return room;
+  if (options_.reserve_bytes > 0) {
+    if (absl::Status room = CheckRoom(bytes, options_.reserve_bytes); !room.ok()) return room;
+  }
   const memory::Buffer& front = sealed_.front();
   absl::Status status =
       Keep(file_->Write(file_offset_, front.view().substr(front_written_, bytes)));
@@ -103,16 +105,17 @@ absl::Status SnapshotWriter::WriteFront(size_t bytes) {
   return absl::OkStatus();
 }
 
-absl::Status SnapshotWriter::CheckRoom(size_t bytes) const {
-  if (options_.reserve_bytes == 0) return absl::OkStatus();
+absl::Status SnapshotWriter::CheckRoomForAll(uint64_t stream_bytes, uint64_t reserves) const {
+  const uint64_t file_bytes = SnapshotFileBytes(header_bytes_, options_.chunk_bytes, stream_bytes);
+  return CheckRoom(file_bytes - file_offset_, reserves * options_.reserve_bytes);
+}
+
+absl::Status SnapshotWriter::CheckRoom(uint64_t bytes, uint64_t reserved) const {
   const uint64_t free = place_.free_bytes();
-  if (free >= options_.reserve_bytes && free - options_.reserve_bytes >= bytes) {
-    return absl::OkStatus();
-  }
-  return absl::ResourceExhaustedError(
-      absl::StrCat("not enough disk space for the snapshot at index ", meta_.last.index.value,
-                   ": it needs ", bytes, " bytes plus ", options_.reserve_bytes,
-                   " reserved for the log, and ", free, " are free"));
+  if (free >= reserved && free - reserved >= bytes) return absl::OkStatus();
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "not enough disk space for the snapshot at index ", meta_.last.index.value, ": it needs ",
+      bytes, " bytes plus ", reserved, " reserved for the log, and ", free, " are free"));
 }
 
 // A write of the log queues behind whatever the disk has been given, so that is kept small.

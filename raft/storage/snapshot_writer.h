@@ -62,6 +62,10 @@ class SnapshotWriter {
   // snapshot survives a power failure.
   absl::Status Commit();
 
+  // kResourceExhausted, with the sizes, unless the disk can take the rest of a stream of
+  // `stream_bytes`, and still have `reserves` times reserve_bytes free.
+  absl::Status CheckRoomForAll(uint64_t stream_bytes, uint64_t reserves = 1) const;
+
   uint64_t stream_bytes() const { return stream_bytes_; }    // taken so far
   uint32_t stream_crc32c() const { return stream_crc32c_; }  // of these
   // Waiting in full chunks for WriteSome, with what surrounds them in the file.
@@ -73,7 +77,7 @@ class SnapshotWriter {
   memory::Buffer NewChunk() const;
   void Seal();  // the open chunk is full, or the last
   absl::Status WriteFront(size_t bytes);
-  absl::Status CheckRoom(size_t bytes) const;
+  absl::Status CheckRoom(uint64_t bytes, uint64_t reserved) const;
   absl::Status Flush();
   absl::Status Sync();
   absl::Status Finish();

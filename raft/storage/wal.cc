@@ -75,9 +75,10 @@ absl::StatusOr<OpenedWal> Wal::Open(FileSystem& files, memory::BufferPool& paylo
   if (!lock.ok()) return lock.status();
   const absl::StatusOr<std::vector<std::string>> names = files.List(options.directory);
   if (!names.ok()) return names.status();
-  absl::StatusOr<WalRecovery> recovery = RecoverWal(files, payloads, options, *names);
-  if (!recovery.ok()) return recovery.status();
   auto wal = std::unique_ptr<Wal>(new Wal(files, options, *std::move(lock)));
+  absl::StatusOr<WalRecovery> recovery =
+      RecoverWal(files, payloads, options, *names, wal->history_);
+  if (!recovery.ok()) return recovery.status();
   status = wal->Start(*recovery, *names);
   if (!status.ok()) return status;
   recovery->log.founding_mark = FindFoundingMark(*names);
@@ -98,6 +99,7 @@ Wal::Wal(FileSystem& files, const WalOptions& options, std::unique_ptr<Directory
       supply_(files, options) {}
 
 absl::Status Wal::SetCapacity(uint64_t bytes) {
+  history_.Reserve(bytes);
   if (std::exchange(capacity_, bytes) == bytes) return absl::OkStatus();
   buffer_.reset(static_cast<char*>(std::aligned_alloc(kDirectBytes, bytes)));
   if (buffer_ != nullptr) return absl::OkStatus();
@@ -251,15 +253,17 @@ absl::Status Wal::AppendEntry(const Entry& entry) {
   absl::Status status = MakeRoom(frame_bytes);
   if (!status.ok()) return status;
   const FramePlace at = place();
-  EncodeFrame({.payload_crc32c = entry.payload_crc32c,
-               .type = FrameType::kEntry,
-               .entry_type = static_cast<uint8_t>(entry.type),
-               .sequence = at.sequence,
-               .offset = at.offset,
-               .durable_offset = at.durable_offset,
-               .term = entry.term,
-               .index = entry.index},
-              entry.payload.view(), Reserve(frame_bytes));
+  const FrameHeader header = {.payload_bytes = static_cast<uint32_t>(entry.payload.size()),
+                              .payload_crc32c = entry.payload_crc32c,
+                              .type = FrameType::kEntry,
+                              .entry_type = static_cast<uint8_t>(entry.type),
+                              .sequence = at.sequence,
+                              .offset = at.offset,
+                              .durable_offset = at.durable_offset,
+                              .term = entry.term,
+                              .index = entry.index};
+  EncodeFrame(header, entry.payload.view(), Reserve(frame_bytes));
+  history_.Add(header);
   if (entry.index <= last_.index) retained_.CutTo(entry.index - 1);
   last_ = entry.id();
   return absl::OkStatus();
@@ -353,6 +357,10 @@ absl::Status Wal::InstallSnapshot(EntryId last, const HardState& hard_state) {
   hard_state_ = state;
   base_ = last_ = last;
   retained_.CutTo(LogIndex{0});
+  history_.Add({.type = FrameType::kSnapshot,
+                .sequence = at.sequence,
+                .term = last.term,
+                .index = last.index});
   return Latch(WritePending());
 }
 
@@ -393,7 +401,7 @@ absl::Status Wal::WriteBlocks() {
 void Wal::GiveUpSegments() {
   if (pending_ > 0) return;
   while (const std::optional<uint64_t> sequence = retained_.ReleaseThrough(base_.index)) {
-    supply_.Retire(*sequence);
+    if (!history_.Keep(*sequence)) supply_.Retire(*sequence);
   }
   segments_.store(retained_.size() + 1, std::memory_order_relaxed);
 }
@@ -409,13 +417,19 @@ absl::Status Wal::Latch(absl::Status status) {
 }
 
 absl::Status Wal::LatchUnlessFull(absl::Status status) {
-  return absl::IsResourceExhausted(status) ? status : Latch(std::move(status));
+  if (!absl::IsResourceExhausted(status)) return Latch(std::move(status));
+  history_.KeepAfter(std::nullopt);  // a quota can be used up while the disk reports free space
+  return status;
 }
 
-bool Wal::PrepareStep() { return WantsPrepare() && supply_.Step(); }
+bool Wal::PrepareStep() {
+  if (!WantsPrepare()) return false;
+  return history_.has_unneeded() ? history_.ReleaseOldest() : supply_.Step();
+}
 
 bool Wal::WantsPrepare() const {
-  return !failed_.load(std::memory_order_relaxed) && supply_.WantsStep();
+  return !failed_.load(std::memory_order_relaxed) &&
+         (supply_.WantsStep() || history_.has_unneeded());
 }
 
 // A system that does not tell is not taken for full.

@@ -20,6 +20,7 @@
 #include "raft/storage/log_storage.h"
 #include "raft/storage/retained_segments.h"
 #include "raft/storage/segment.h"
+#include "raft/storage/segment_history.h"
 #include "raft/storage/segment_supply.h"
 #include "raft/storage/wal_frame.h"
 #include "raft/storage/wal_options.h"
@@ -72,6 +73,7 @@ class Wal final : public LogStorage {
   bool space_is_low() const override;
   void ReadSpace(LogSpace& result) const override;
   LogStorageStats stats() const override;
+  LogHistory* history() override { return &history_; }
 
  private:
   struct FreeMemory {
@@ -134,6 +136,7 @@ class Wal final : public LogStorage {
   EntryId last_;
   RetainedSegments retained_;  // full ones
   SegmentSupply supply_;
+  SegmentHistory history_{files_, options_};
 
   // Written by the owner only, so they need no read-modify-write.
   std::atomic<uint64_t> syncs_ = 0;

@@ -65,7 +65,7 @@ absl::Status HeaderDamage(const char* header, FrameSpot spot) {
 
 // From a spot to the end of the segment, whose file may have been cut short before it.
 size_t BytesFrom(absl::string_view segment, FrameSpot spot) {
-  return segment.size() - std::min<size_t>(spot.offset, segment.size());
+  return segment.size() - std::min<size_t>(spot.offset - spot.skipped, segment.size());
 }
 
 // `header` lacks only what the payload decides.
@@ -99,7 +99,7 @@ void EncodeFrame(const FrameHeader& header, absl::string_view payload, char* to)
 
 std::optional<FrameHeader> FindFrameHeader(absl::string_view segment, FrameSpot spot) {
   if (BytesFrom(segment, spot) < kFrameHeaderBytes) return std::nullopt;
-  const char* const header = segment.data() + spot.offset;
+  const char* const header = segment.data() + (spot.offset - spot.skipped);
   // The cheap comparison first: the search for frames behind damage asks at every 8th byte.
   if (LoadLittleEndian<uint64_t>(header + kSequenceAt) != spot.sequence) return std::nullopt;
   const uint32_t checksum = LoadLittleEndian<uint32_t>(header + kChecksumAt);
@@ -114,8 +114,9 @@ absl::StatusOr<Frame> DecodeFrame(absl::string_view segment, FrameSpot spot) {
                                             BytesFrom(segment, spot)));
   }
   const std::optional<FrameHeader> header = FindFrameHeader(segment, spot);
-  if (!header.has_value()) return HeaderDamage(segment.data() + spot.offset, spot);
-  const absl::string_view bytes = segment.substr(spot.offset + kFrameHeaderBytes);
+  segment.remove_prefix(spot.offset - spot.skipped);
+  if (!header.has_value()) return HeaderDamage(segment.data(), spot);
+  const absl::string_view bytes = segment.substr(kFrameHeaderBytes);
   if (header->payload_bytes > bytes.size()) {
     return absl::DataLossError(absl::StrCat("want a payload of ", header->payload_bytes,
                                             " bytes, got end of file after ", bytes.size()));

@@ -73,6 +73,7 @@ void EncodeFrame(const FrameHeader& header, absl::string_view payload, char* to)
 struct FrameSpot {
   uint64_t sequence = 0;
   uint64_t offset = 0;
+  uint64_t skipped = 0;  // the given bytes begin at this offset of the segment
 };
 
 // The header in the bytes of a segment, if there is one that was written for this spot: checksum

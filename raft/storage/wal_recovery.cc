@@ -15,12 +15,17 @@
 namespace blixard::raft {
 namespace {
 
-class Recoverer {
+class Recoverer final : public WalObserver {
  public:
-  Recoverer(FileSystem& files, memory::BufferPool& payloads, const WalOptions& options)
+  Recoverer(FileSystem& files, memory::BufferPool& payloads, const WalOptions& options,
+            SegmentHistory& history)
       : files_(files),
         options_(options),
-        reader_(files, payloads, options, OpenMode::kExisting, /*observer=*/nullptr) {}
+        history_(history),
+        reader_(files, payloads, options, OpenMode::kExisting, this) {}
+
+  void OnFrame(const SegmentContent&, const Frame& frame) override { history_.Add(frame.header); }
+  void OnSegment(const SegmentContent&) override {}
 
   absl::StatusOr<WalRecovery> Run(const SegmentList& list) {
     if (list.last == 0) return WalRecovery{};
@@ -79,6 +84,7 @@ class Recoverer {
 
   FileSystem& files_;
   const WalOptions& options_;
+  SegmentHistory& history_;
   WalReader reader_;
 };
 
@@ -86,8 +92,9 @@ class Recoverer {
 
 absl::StatusOr<WalRecovery> RecoverWal(FileSystem& files, memory::BufferPool& payloads,
                                        const WalOptions& options,
-                                       const std::vector<std::string>& names) {
-  return Recoverer(files, payloads, options).Run(ListSegments(names));
+                                       const std::vector<std::string>& names,
+                                       SegmentHistory& history) {
+  return Recoverer(files, payloads, options, history).Run(ListSegments(names));
 }
 
 }  // namespace blixard::raft

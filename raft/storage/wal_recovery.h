@@ -13,6 +13,7 @@
 #include "raft/storage/file.h"
 #include "raft/storage/log_storage.h"
 #include "raft/storage/retained_segments.h"
+#include "raft/storage/segment_history.h"
 #include "raft/storage/wal_options.h"
 
 namespace blixard::raft {
@@ -29,9 +30,11 @@ struct WalRecovery {
 
 // The caller holds the directory's lock; `names` are what the directory holds. Errors as those of
 // Wal::Open. On success everything in the result is durable and only zeros stand behind `end`.
+// `history` gets every frame.
 absl::StatusOr<WalRecovery> RecoverWal(FileSystem& files, memory::BufferPool& payloads,
                                        const WalOptions& options,
-                                       const std::vector<std::string>& names);
+                                       const std::vector<std::string>& names,
+                                       SegmentHistory& history);
 
 }  // namespace blixard::raft
 
