@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -57,8 +58,8 @@ struct ReplicaConfig {
   uint64_t max_new_voter_lag = 1000;
 
   // Snapshots, where the replica has a store for them: taken after so many entries or bytes of the
-  // log, whichever comes first; afterwards the log keeps what peers still need, up to
-  // max_retained_bytes. So a follower, however slow, never makes this replica hold more than
+  // log, whichever comes first; afterwards the log keeps in memory what peers still need, up to
+  // max_retained_bytes. So a follower, however slow, never makes this replica hold more memory than
   // snapshot_bytes and max_retained_bytes, and what comes while a snapshot is written.
   uint64_t snapshot_entries = 1'000'000;
   uint64_t snapshot_bytes = uint64_t{64} << 20;
@@ -87,6 +88,14 @@ struct ReplicaConfig {
   // For a DurableStateMachine: a snapshot only syncs its database, unless a peer needs the state.
   // Once it has been set, the replica's directory needs this option, and release 0.6.0 or later.
   bool checkpoints = false;
+  // A leader keeps the log on disk for a peer that is sent a snapshot, and feeds the peer from
+  // there until it has caught up. With this option, it also keeps the log for every absent or slow
+  // peer, and sends a snapshot only if the log does not reach back far enough. For a large state.
+  bool prefers_log = false;
+  // The disk space of that kept log. Unset: 4 GiB, or the largest snapshot that was written since
+  // the start, whichever is more. It never takes more than half of the free space beyond twice the
+  // reserve. With 0, a peer gets a snapshot whenever its entries have left the leader's memory.
+  std::optional<uint64_t> max_catch_up_bytes = std::nullopt;
 
   // InvalidArgument naming the field, what is wanted and what was given.
   absl::Status Validate() const;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "raft/core/node_status.h"
@@ -63,6 +64,10 @@ struct ReplicaStatus {
   // See LeadershipListener::OnRemoved. `node.configuration` then omits this replica.
   bool is_removed = false;
   bool is_stopped = false;  // by Stop or by `failure`
+  // On a leader: the peers that are fed from the log on disk, in ascending order. They get no
+  // snapshot, although their state in `node.peers` is kSnapshot.
+  std::vector<ReplicaId> fed_peers = {};
+  uint64_t kept_log_bytes = 0;  // on disk for peers; see ReplicaConfig::max_catch_up_bytes
 };
 
 }  // namespace blixard::raft

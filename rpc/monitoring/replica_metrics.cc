@@ -60,10 +60,12 @@ void AddLeadership(const Reading& reading, MetricFamilies& all) {
                       {{{"role", "learner"}}, Number(node.configuration.learners.size())}}));
 }
 
-void AddPeers(const raft::NodeStatus& node, MetricFamilies& all) {
+void AddPeers(const raft::ReplicaStatus& replica, MetricFamilies& all) {
+  const raft::NodeStatus& node = replica.node;
   Samples active;
   Samples lag;
   Samples inflight;
+  Samples catching_up;
   for (const raft::PeerStatus& peer : node.peers) {
     const std::vector<prometheus::ClientMetric::Label> labels = {{"peer", Text(peer.id)}};
     const uint64_t behind =
@@ -71,6 +73,10 @@ void AddPeers(const raft::NodeStatus& node, MetricFamilies& all) {
     active.push_back({labels, peer.recent_active ? 1.0 : 0.0});
     lag.push_back({labels, Number(behind)});
     inflight.push_back({labels, Number(peer.inflight_bytes)});
+    const bool is_fed = std::ranges::count(replica.fed_peers, peer.id) > 0;
+    const bool gets_snapshot = peer.state == raft::ProgressState::kSnapshot && !is_fed;
+    catching_up.push_back({{labels[0], {"source", "log"}}, is_fed ? 1.0 : 0.0});
+    catching_up.push_back({{labels[0], {"source", "snapshot"}}, gets_snapshot ? 1.0 : 0.0});
   }
   all.push_back(GaugeOf(
       {"blixard_peer_active", "1 if the peer responds to the leader (leader only)"}, active));
@@ -79,6 +85,9 @@ void AddPeers(const raft::NodeStatus& node, MetricFamilies& all) {
       lag));
   all.push_back(GaugeOf(
       {"blixard_peer_inflight_bytes", "Log bytes in flight to the peer (leader only)"}, inflight));
+  all.push_back(GaugeOf({"blixard_peer_catching_up",
+                         "1 while the peer is sent a snapshot, or the log on disk (leader only)"},
+                        catching_up));
 }
 
 void AddLog(const Reading& reading, MetricFamilies& all) {
@@ -98,6 +107,9 @@ void AddLog(const Reading& reading, MetricFamilies& all) {
   all.push_back(GaugeOf(
       {"blixard_log_size_bytes", "Size of the WAL files including preallocated space, in bytes"},
       Number(reading.log_bytes)));
+  all.push_back(GaugeOf(
+      {"blixard_log_kept_bytes", "Size of the WAL files that are kept for lagging peers, in bytes"},
+      Number(replica.kept_log_bytes)));
   all.push_back(CounterOf({"blixard_log_written_bytes_total", "Bytes appended to the WAL"},
                           Number(replica.counters.wal_bytes)));
   all.push_back(CounterOf({"blixard_log_syncs_total", "Completed WAL syncs"},
@@ -378,7 +390,7 @@ void AddChanges(const ChangeCounts& changes, MetricFamilies& all) {
 MetricFamilies ReplicaMetrics(const Reading& reading) {
   MetricFamilies all;
   AddLeadership(reading, all);
-  if (!reading.replica.node.peers.empty()) AddPeers(reading.replica.node, all);
+  if (!reading.replica.node.peers.empty()) AddPeers(reading.replica, all);
   AddLog(reading, all);
   AddProposals(reading, all);
   AddOperations(reading.operations, all);

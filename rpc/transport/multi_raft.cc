@@ -67,7 +67,8 @@ struct MultiRaft::Parts {
                                      .apply_threads = options.apply_threads,
                                      .snapshot_threads = options.snapshot_threads,
                                      .max_log_bytes = options.max_log_bytes,
-                                     .balances_leaders = options.balance_leaders},
+                                     .balances_leaders = options.balance_leaders,
+                                     .max_catch_up_bytes = options.max_catch_up_bytes},
         *hub, *std::move(catalog));
     typed.Serve(*hub);
     return absl::OkStatus();

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -51,6 +52,10 @@ struct MultiRaftOptions {
 
   // Mutual TLS, as in GrpcTransportOptions. Start refuses it unless `network` is kGrpc.
   ServerTls tls{};
+
+  // As ReplicaConfig::max_catch_up_bytes, for all groups together. Beyond it, the group that keeps
+  // the most gives up its oldest entries. A group's own limit applies too, if it is set.
+  std::optional<uint64_t> max_catch_up_bytes{};
 };
 
 // Thread-safe.

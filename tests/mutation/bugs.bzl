@@ -1508,4 +1508,192 @@ BUGS = [
             ),
         ],
     ),
+
+    # Feeds from the log on disk: F1 one snapshot suffices, F2 losses, F3 lost data, F4 limits, F5 finding the entries.
+    _bug(
+        "kF1ReportsDeliveryAtOnce",
+        "the core hears of a delivered snapshot before the peer has installed it",
+        tests = ["LogFeedTest.LateOrLostWordOfTheSnapshotCostsNoOther"],
+        edits = [
+            (
+                "raft/runtime:snapshots/lagging_peers.cc",
+                "if (found == peers_.end()) return true;",
+                "if (found == peers_.end() || BUG) return true;",
+            ),
+        ],
+    ),
+    _bug(
+        "kF1KeepsNoLog",
+        "the log is compacted although a peer is being sent a snapshot",
+        tests = [
+            "LogFeedTest.OneSnapshotSufficesHoweverMuchIsWrittenMeanwhile",
+            "LogFeedTest.OneCopyOfADatabaseSuffices",
+        ],
+        edits = [
+            (
+                "raft/runtime:snapshots/lagging_peers.cc",
+                "history_->KeepAfter(oldest);",
+                "history_->KeepAfter(BUG ? std::nullopt : oldest);",
+            ),
+        ],
+    ),
+    _bug(
+        "kF1ForgetsSilentPeer",
+        "a lagging peer that falls silent loses its log",
+        tests = ["LogFeedTest.LogIsKeptThroughTheRestartOfARestoringPeer"],
+        edits = [
+            (
+                "raft/runtime:snapshots/lagging_peers.cc",
+                "    if (const auto peer = peers_.find(status.id); peer",
+                """    if (BUG && !status.recent_active) peers_.erase(status.id);
+    if (const auto peer = peers_.find(status.id); peer""",
+            ),
+        ],
+    ),
+    _bug(
+        "kF2DoesNotRepeat",
+        "a feed does not repeat what was lost",
+        tests = ["LogFeedTest.LostAppendsAndRepliesAreRepeated"],
+        edits = [
+            (
+                "raft/runtime:snapshots/log_feed.cc",
+                "} else if (!is_reading_ &&",
+                "} else if (!BUG && !is_reading_ &&",
+            ),
+        ],
+    ),
+    _bug(
+        "kF2DoesNotAsk",
+        "a feed does not ask a peer that is silent about its appends",
+        tests = ["LogFeedTest.RestoringPeerThatDropsAppendsIsAskedAgain"],
+        edits = [
+            (
+                "raft/runtime:snapshots/log_feed.cc",
+                "if (is_reading_ || waits_for_slot ||",
+                "if (BUG || is_reading_ || waits_for_slot ||",
+            ),
+        ],
+    ),
+    _bug(
+        "kF2TrustsOvertakenRefusal",
+        "a refusal that an acknowledgement has overtaken costs a snapshot",
+        tests = ["LogFeedTest.OvertakenRefusalCostsNoSnapshot"],
+        edits = [
+            (
+                "raft/runtime:snapshots/log_feed.cc",
+                "reply.rejected_index <= first_match_ ?",
+                "BUG || reply.rejected_index <= first_match_ ?",
+            ),
+        ],
+    ),
+    _bug(
+        "kF3IgnoresDenial",
+        "a feed goes on although the peer denies what it has acknowledged",
+        tests = ["LogFeedTest.PeerThatDeniesWhatItAcknowledgedGetsASnapshot"],
+        edits = [
+            (
+                "raft/runtime:snapshots/log_feed.cc",
+                "if (reply.rejected_index <= match_) {",
+                "if (reply.rejected_index <= match_ && (!BUG || reply.wants_snapshot)) {",
+            ),
+        ],
+    ),
+    _bug(
+        "kF3IgnoresBlankPeer",
+        "a feed goes on although the peer has no configuration",
+        tests = ["LogFeedTest.VoterThatTurnsBlankDuringItsFeedIsMarkedAndGetsNothing"],
+        edits = [
+            (
+                "raft/runtime:snapshots/log_feed.cc",
+                "  if (reply.reject) return OnRefusal(reply);",
+                """  if (BUG && reply.wants_snapshot) return;
+  if (reply.reject) return OnRefusal(reply);""",
+            ),
+        ],
+    ),
+    _bug(
+        "kF3DropsLostData",
+        "a feed does not tell the peer that it has lost data",
+        tests = ["LogFeedTest.PeerThatLostDataHearsOfItInItsFeed"],
+        edits = [
+            (
+                "raft/runtime:snapshots/log_feed.cc",
+                "  ask_.payload = {};",
+                """  ask_.payload = {};
+  if (BUG) ask_.lost_data = false;""",
+            ),
+        ],
+    ),
+    _bug(
+        "kF4KeepsUselessLog",
+        "a peer that has reached the limit goes on holding the disk",
+        tests = ["LogFeedTest.PeerThatReachesTheLimitHoldsNothingAndGetsASnapshot"],
+        edits = [
+            (
+                "raft/runtime:snapshots/lagging_peers.cc",
+                "if (needed >= first &&",
+                "if ((BUG || needed >= first) &&",
+            ),
+        ],
+    ),
+    _bug(
+        "kF4IgnoresFullDisk",
+        "a write that finds the disk full does not release the kept log",
+        tests = ["SegmentHistoryTest.WriteThatFindsTheDiskFullReleasesThem"],
+        edits = [
+            (
+                "raft/storage:wal.cc",
+                "  history_.KeepAfter(std::nullopt);",
+                "  if (!BUG) history_.KeepAfter(std::nullopt);",
+            ),
+        ],
+    ),
+    _bug(
+        "kF5ReadsOverwritten",
+        "a read goes on into entries that were overwritten",
+        tests = ["SegmentHistoryTest.ReadsTheCommittedEntriesWhateverHappenedToTheLog"],
+        edits = [
+            (
+                "raft/storage:segment_history.cc",
+                "if (next != runs_.end()) through =",
+                "if (next != runs_.end() && !BUG) through =",
+            ),
+        ],
+    ),
+    _bug(
+        "kF5KeepsOverwrittenRuns",
+        "overwritten entries stay in the index",
+        tests = ["SegmentHistoryTest.ReadsTheCommittedEntriesWhateverHappenedToTheLog"],
+        edits = [
+            (
+                "raft/storage:segment_history.cc",
+                "while (!runs_.empty() && runs_.back()",
+                "while (!BUG && !runs_.empty() && runs_.back()",
+            ),
+        ],
+    ),
+    _bug(
+        "kF5WrongPreviousTerm",
+        "the term before a read is that of its first entry",
+        tests = ["SegmentHistoryTest.ReadsTheCommittedEntriesWhateverHappenedToTheLog"],
+        edits = [
+            (
+                "raft/storage:segment_history.cc",
+                "after_previous[-1].first.term;",
+                "(BUG ? run : after_previous[-1]).first.term;",
+            ),
+        ],
+    ),
+    _bug(
+        "kF5KeepsRunsAfterSnapshot",
+        "the index outlives a snapshot that replaces the log",
+        tests = ["SegmentHistoryTest.ReadsTheCommittedEntriesWhateverHappenedToTheLog"],
+        edits = [
+            (
+                "raft/storage:segment_history.cc",
+                "if (is_snapshot) ForgetThrough",
+                "if (is_snapshot && !BUG) ForgetThrough",
+            ),
+        ],
+    ),
 ]

@@ -37,6 +37,7 @@ class CheckedStorage final : public LogStorage {
   bool WantsPrepare() const override { return storage_->WantsPrepare(); }
   LogSpace space() const override { return storage_->space(); }
   LogStorageStats stats() const override { return storage_->stats(); }
+  LogHistory* history() override { return storage_->history(); }
 
  private:
   struct Step {

@@ -200,6 +200,18 @@ void SafetyChecks::OnSend(const Message& message) {
   }
 }
 
+void SafetyChecks::OnFed(const Message& append) {
+  Require(IsCommitted(append.log), "a feed follows an entry that is not committed", append.from,
+          append.log.index);
+  Require(append.commit <= committed(), "a feed commits too much", append.from, append.commit);
+  Term previous = append.log.term;
+  for (const Entry& entry : append.entries) {
+    Require(IsCommitted(entry.id()), "a fed entry is not the committed one", append.from,
+            entry.index);
+    CheckEntry(append.from, entry, std::exchange(previous, entry.term));
+  }
+}
+
 // Election safety and leader completeness (paper, figure 3).
 void SafetyChecks::CheckLeader(const RawNode& node) {
   ReplicaId& leader = Grown(leaders_, node.term().value);

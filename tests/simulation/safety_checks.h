@@ -62,6 +62,8 @@ class SafetyChecks {
   void OnRemovedForGood(ReplicaId replica);
 
   void OnSend(const Message& message);
+  // An append that was read from the disk.
+  void OnFed(const Message& append);
 
   // After everything that `node` was given. `configuration` is the one in force there.
   void OnStep(const RawNode& node, const Configuration& configuration);

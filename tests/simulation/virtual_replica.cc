@@ -44,18 +44,22 @@ ReplicaConfig ConfigOf(const VirtualReplicaOptions& options) {
       .async_planning = options.asynchronous,
       .async_tasks = options.asynchronous,
       .stall_timeout = options.asynchronous ? absl::Milliseconds(1500) : absl::InfiniteDuration(),
-      .checkpoints = options.database_checks != nullptr};
+      .checkpoints = options.database_checks != nullptr,
+      .prefers_log = options.prefers_log,
+      .max_catch_up_bytes = options.max_catch_up_bytes};
 }
 
 // So small that a snapshot is many pieces, and more than fit the window.
-SnapshotExchange::Options ExchangeOptions(const ReplicaConfig& config, size_t times) {
+SnapshotExchange::Options ExchangeOptions(const ReplicaConfig& config, size_t times,
+                                          KeptLog& kept_log) {
   return {.cluster = config.cluster,
           .self = config.id,
           .transfer = {.chunk_bytes = 96 * times,
                        .window_bytes = 384 * times,
                        .bytes_per_tick = 1024 * times,
                        .retry_ticks = 3,
-                       .timeout_ticks = 30}};
+                       .timeout_ticks = 30},
+          .kept_log = &kept_log};
 }
 
 RawNodeConfig CoreConfig(const ReplicaConfig& config, const VirtualReplicaOptions& options,
@@ -200,22 +204,26 @@ void VirtualReplica::StartLoop(std::unique_ptr<RawNode> node) {
                   "a start does not know that the database's last entry is committed", id(),
                   node->commit_index());
   writer_ = std::make_unique<LogWriter>(*storage_, outlet_, latencies_);
-  saver_ = std::make_unique<SnapshotSaver>(*snapshots_, pace_, state_machine_->AsDurable());
-  exchange_ =
-      std::make_unique<SnapshotExchange>(ExchangeOptions(config_, options_.state.times_larger),
-                                         *snapshots_, outlet_, [this] { WakeCourier(); });
+  kept_log_.emplace(*storage_, config_.max_catch_up_bytes);
+  feed_checks_.emplace(*node, kept_log_->history(), config_.prefers_log);
+  saver_ =
+      std::make_unique<SnapshotSaver>(*snapshots_, pace_, state_machine_->AsDurable(), &*kept_log_);
+  exchange_ = std::make_unique<SnapshotExchange>(
+      ExchangeOptions(config_, options_.state.times_larger, *kept_log_), *snapshots_, outlet_,
+      [this] { WakeCourier(); });
   applier_ = std::make_unique<Applier>(*state_machine_, applied, latencies_);
   desk_.Open(*state_machine_);
   loop_ = std::make_unique<ReplicaLoop>(
       config_, std::move(node),
-      ReplicaLoopParts{.transport = outlet_,
-                       .planner = state_machine_->planner(),
-                       .latencies = latencies_,
-                       .leadership = this,
-                       .snapshots = snapshots_.get(),
-                       .succession = {.spare_bytes = [this] {
-                         return storage_->space().low() ? uint64_t{0} : UINT64_MAX;
-                       }}});
+      ReplicaLoopParts{
+          .transport = outlet_,
+          .planner = state_machine_->planner(),
+          .latencies = latencies_,
+          .leadership = this,
+          .snapshots = snapshots_.get(),
+          .succession = {.spare_bytes =
+                             [this] { return storage_->space().low() ? uint64_t{0} : UINT64_MAX; }},
+          .history = kept_log_->history()});
   ticks_.emplace(options_.id, std::chrono::nanoseconds(kTickTime), LocalNow());
   Round();
 }
@@ -252,6 +260,8 @@ void VirtualReplica::End() {
   exchange_.reset();
   state_machine_.reset();
   writer_.reset();
+  feed_checks_.reset();
+  kept_log_.reset();
   snapshots_.reset();
   storage_.reset();
   if (desk_.open() != 0) checks_.Fail(absl::StrCat(desk_.open(), " requests were never ended"));
@@ -273,6 +283,7 @@ void VirtualReplica::OnRemoved() { surroundings_.OnToldOfRemoval(id()); }
 
 void VirtualReplica::Tick() {
   loop_->succession().set_lacks_space(storage_->space_is_low());
+  TrimKeptLog();
   if (exchange_->is_active()) {
     exchange_->Tick();
     NoteSnapshots();  // a tick can complete a paced transfer
@@ -299,6 +310,7 @@ void VirtualReplica::BeginAnew() {
 }
 
 void VirtualReplica::Deliver(memory::Pooled<Message> message) {
+  feed_checks_->OnMessage(*message);
   batch_.messages.push_back(std::move(message));
   Round();
 }
@@ -356,6 +368,7 @@ void VirtualReplica::TakeWork() {
   const bool was_idle = snapshot_tasks_.empty();
   for (SnapshotTask& task : loop_->snapshot_tasks()) {
     const bool sends = task.is_for_exchange();
+    if (task.kind == SnapshotTask::Kind::kSend) CheckSnapshotSend(task);
     (sends ? to_send_ : snapshot_tasks_).push_back(std::move(task));
   }
   loop_->snapshot_tasks().clear();
@@ -414,6 +427,7 @@ void VirtualReplica::CheckRetention(const Retention& before) {
 // Here everything leaves the replica, from its loop and from its log.
 void VirtualReplica::Outlet::Send(const Message& message) {
   if (message.type == MessageType::kVote && message.force) replica_.forced_term_ = message.term;
+  if (replica_.is_feeding_) replica_.checks_.OnFed(message);
   replica_.surroundings_.Send(message);
 }
 
@@ -483,6 +497,7 @@ void VirtualReplica::WatchMembers(const RawNode& node) {
 void VirtualReplica::RunAppends() {
   if (writer_->Write(appends_) == LogWriter::Outcome::kDiskFull) {
     coverage_.Hit(Rare::kDiskFullWait);
+    feed_checks_->OnShortage();
     return surroundings_.ScheduleAppends(options_.id);
   }
   for (const std::unique_ptr<AppendTask>& task : appends_) {
@@ -554,7 +569,9 @@ void VirtualReplica::RunCourier() {
   SnapshotEvents events;
   for (SnapshotTask& task : std::exchange(to_send_, {})) {
     if (task.kind == SnapshotTask::Kind::kSend) coverage_.Hit(Rare::kSnapshotSent);
+    is_feeding_ = task.kind == SnapshotTask::Kind::kFeed;
     exchange_->Send(task, events);
+    is_feeding_ = false;
   }
   exchange_->set_is_blank(loop_->is_blank());
   for (const std::string& frame : std::exchange(frames_, {})) exchange_->Receive(frame);
@@ -574,6 +591,8 @@ void VirtualReplica::RunCourier() {
   for (SnapshotEvent& event : events) {
     if (event.kind == SnapshotEvent::Kind::kFullWanted) {
       NoteFullWanted();
+    } else if (event.kind == SnapshotEvent::Kind::kFed) {
+      NoteFed(event);
     } else if (event.status.ok()) {
       coverage_.Hit(Rare::kSnapshotDelivered);
     }

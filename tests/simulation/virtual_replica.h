@@ -28,6 +28,7 @@
 #include "raft/runtime/replica/tick_counter.h"
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/replica_request.h"
+#include "raft/runtime/snapshots/kept_log.h"
 #include "raft/runtime/snapshots/snapshot_exchange.h"
 #include "raft/runtime/snapshots/snapshot_saver.h"
 #include "raft/runtime/snapshots/snapshot_task.h"
@@ -42,6 +43,7 @@
 #include "tests/simulation/coverage.h"
 #include "tests/simulation/database_checks.h"
 #include "tests/simulation/event_queue.h"
+#include "tests/simulation/feed_checks.h"
 #include "tests/simulation/kv_state_machine.h"
 #include "tests/simulation/request_desk.h"
 #include "tests/simulation/safety_checks.h"
@@ -106,6 +108,8 @@ struct VirtualReplicaOptions {
   // Not null: the registers are in a database, with ReplicaConfig::checkpoints.
   DatabaseChecks* database_checks = nullptr;
   bool has_transfer_slots = false;  // as in a GroupHub
+  bool prefers_log = false;
+  std::optional<uint64_t> max_catch_up_bytes = std::nullopt;
 };
 
 // Where the world's checks and counters are told of it all.
@@ -210,6 +214,11 @@ class VirtualReplica : private LeadershipListener {
   void CheckSnapshotWrite(const SnapshotMeta& meta);
   void NoteFullWanted();
 
+  // virtual_replica_feeds.cc
+  void TrimKeptLog();
+  void CheckSnapshotSend(const SnapshotTask& task);
+  void NoteFed(const SnapshotEvent& event);
+
   // The exchange's frames do not say from whom they are.
   class Outlet final : public Transport {
    public:
@@ -250,6 +259,8 @@ class VirtualReplica : private LeadershipListener {
   size_t members_ = 0;
   Term forced_term_;  // of its last campaign without waiting, on a leader's word
   std::unique_ptr<CheckedStorage> storage_;
+  std::optional<KeptLog> kept_log_;
+  std::optional<FeedChecks> feed_checks_;
   std::unique_ptr<SnapshotStore> snapshots_;
   std::unique_ptr<SnapshotSaver> saver_;
   std::unique_ptr<SnapshotExchange> exchange_;
@@ -269,6 +280,7 @@ class VirtualReplica : private LeadershipListener {
   SnapshotTasks to_send_;         // for the exchange, like what follows
   std::vector<std::string> frames_;
   bool courier_wakes_ = false;
+  bool is_feeding_ = false;               // the exchange executes a kFeed task
   bool preparing_ = false;                // a segment is being made ahead
   bool is_full_snapshot_wanted_ = false;  // since the last one was taken
 };

@@ -86,6 +86,17 @@ bool HasTransferSlots(const WorldOptions& options) {
   return HasDatabases(options) && options.seed % 3 != 0;
 }
 
+bool PrefersLog(const WorldOptions& options) {
+  return memory::SplitMix(options.seed ^ 0x66656564).Below(3) == 0;
+}
+
+// Mostly the default, which no run reaches. Otherwise no log is kept, or a single segment.
+std::optional<uint64_t> CatchUpLimitOf(const WorldOptions& options) {
+  const uint64_t draw = memory::SplitMix(options.seed ^ 0x6b657074).Below(8);
+  if (draw > 2) return std::nullopt;
+  return std::min<uint64_t>(draw, 1) * 8 * 1024 * options.state.times_larger;
+}
+
 class World final : public ReplicaSurroundings {
  public:
   explicit World(const WorldOptions& options);
@@ -194,7 +205,9 @@ void World::AddMachines() {
         .asynchronous = IsAsynchronous(options_),
         .marks_when_old = !HasUnmarkedFounders(options_),
         .database_checks = HasDatabases(options_) ? &database_checks_ : nullptr,
-        .has_transfer_slots = HasTransferSlots(options_)};
+        .has_transfer_slots = HasTransferSlots(options_),
+        .prefers_log = PrefersLog(options_),
+        .max_catch_up_bytes = CatchUpLimitOf(options_)};
     if (i < voters_) {
       replica.voters = voters;
       replica.old_lives = static_cast<uint32_t>((options_.seed + i) % 3);

@@ -4,13 +4,22 @@
 
 namespace blixard::raft {
 
-BackgroundThread::BackgroundThread(LogStorage& storage, Transport& transport, WorkerPool* pool)
-    : storage_(storage), transport_(transport), job_(pool, [this] { Step(); }) {
+BackgroundThread::BackgroundThread(LogStorage& storage, Transport& transport, WorkerPool* pool,
+                                   KeptLog* kept_log)
+    : storage_(storage),
+      transport_(transport),
+      kept_log_(kept_log),
+      trim_ticks_(pool == nullptr ? 1 : 10),
+      job_(pool, [this] { Step(); }) {
   job_.Wake();  // the first segment is to be made right away
 }
 
 void BackgroundThread::WakeIfWanted() {
   if (storage_.WantsPrepare()) job_.Wake();
+}
+
+void BackgroundThread::Tick() {
+  if (kept_log_ != nullptr && kept_log_->wants_trim() && ++ticks_ % trim_ticks_ == 0) job_.Wake();
 }
 
 void BackgroundThread::TellMembers(const Configuration& members) {
@@ -23,6 +32,7 @@ void BackgroundThread::TellMembers(const Configuration& members) {
 void BackgroundThread::Step() {
   TellTransport();
   if (storage_.PrepareStep()) job_.Wake();
+  if (kept_log_ != nullptr && kept_log_->TrimStep()) job_.Wake();
 }
 
 void BackgroundThread::TellTransport() {

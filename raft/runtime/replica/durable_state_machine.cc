@@ -145,9 +145,17 @@ absl::Status DurableStateMachine::Restore(SnapshotSource& source) {
   if (!snapshot.has_value() || !last_entry_.has_value()) return NotOpened();
   if (snapshot->is_checkpoint) return CheckMark(*snapshot, source, *last_entry_);
   if (last_entry_->index >= snapshot->last.index) return absl::OkStatus();
-  absl::Status restored = RestoreDatabase(snapshot->last, source);
-  if (restored.ok()) last_entry_ = snapshot->last;
-  return restored;
+  const absl::Status restored = RestoreDatabase(snapshot->last, source);
+  if (!restored.ok()) {
+    return {restored.code(),
+            absl::StrCat(
+                "cannot restore the database from the snapshot at index ",
+                snapshot->last.index.value, ": ", restored.message(),
+                ". If the disk is full or the database is damaged, delete the database but keep "
+                "the replica's directory; the next start rebuilds it from that snapshot")};
+  }
+  last_entry_ = snapshot->last;
+  return absl::OkStatus();
 }
 
 }  // namespace blixard::raft

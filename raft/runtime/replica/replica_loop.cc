@@ -43,7 +43,12 @@ ReplicaLoop::ReplicaLoop(const ReplicaConfig& config, std::unique_ptr<RawNode> n
       applied_(node_->snapshot().last),
       log_bytes_(config.max_retained_bytes / 64 + 1),
       submitted_(applied_),
-      snapshot_asked_at_(applied_.index) {
+      snapshot_asked_at_(applied_.index),
+      lagging_({.config = config_,
+                .transport = transport_,
+                .tasks = snapshot_tasks_,
+                .on_slot = parts.wake},
+               *node_, succession_, parts.history) {
   CHECK(node_->config().async_storage_writes) << "the loop stores and applies beside the node";
   transport_.SetMembers(node_->configuration());
 }
@@ -57,20 +62,26 @@ absl::Status ReplicaLoop::Round(Inbox::Batch& batch, uint64_t ticks, uint64_t mi
   }
   clock_ticks_ += ticks + missed_ticks;
   node_->ClockIsAt(clock_ticks_);
+  UpdateFitness();
   Accept(batch, ticks);
-  const bool stalled = stalls_.stalled();
-  node_->SetStalled(stalled);
-  succession_.set_stalled(stalled);
+  UpdateFitness();
   StartReads();
   ProcessReady();
   pipeline_.Run({.applied = applied_.index, .waiting_bytes = unapplied_bytes_});
   membership_.Follow();
   ProcessReady();
   // In both cases, no entry will be applied for them.
-  if (stalled || (node_->LostData() && is_blank())) reads_.RefuseConfirmed();
+  if (stalls_.stalled() || (node_->LostData() && is_blank())) reads_.RefuseConfirmed();
   HoldOrReleaseApplies();
   TellLeadership();
   return absl::OkStatus();
+}
+
+// A leader that is still restoring would commit nothing for as long as the state is large.
+void ReplicaLoop::UpdateFitness() {
+  const bool is_unfit = stalls_.stalled() || open_restores_ > 0;
+  node_->SetStalled(is_unfit);
+  succession_.set_stalled(is_unfit);
 }
 
 // What comes with the news that a disk failed, or after them, is answered like what came before.
@@ -96,6 +107,7 @@ void ReplicaLoop::EndAll() {
   reads_.RefuseAll();
   membership_.EndAll();
   succession_.End();
+  lagging_.Clear();
   Tell({.term = node_->term()});
 }
 
@@ -106,6 +118,8 @@ ReplicaStatus ReplicaLoop::Status() const {
   if (status.is_removed) EraseMember(node_->id(), status.node.configuration);
   status.stall = stalls_.Describe();
   status.snapshot_errors = snapshot_retries_.Errors();
+  status.fed_peers = lagging_.ListFed();
+  for (const ReplicaId peer : status.fed_peers) status.snapshot_errors.erase(peer);
   status.applied = applied_.index;
   status.counters.proposals = pipeline_.proposals();
   status.counters.entries_proposed = pipeline_.entries();
@@ -125,6 +139,7 @@ void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
     removal_.Tick();
     warnings_.Tick();
     RetrySnapshots();
+    lagging_.Tick();
     // A restore takes as long as the state is large, and later applies wait for it.
     if (open_restores_ > 0) stalls_.ResetAge(StallDetector::Work::kApply);
     if (++ticks_since_compaction_ >= config_.election_ticks) CompactLog();
@@ -133,6 +148,7 @@ void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
   for (memory::Pooled<Message>& message : batch.messages) Step(*message);
   for (SnapshotEvent& event : batch.snapshot_events) Handle(event);
   for (ReplicaRequest& request : batch.requests) Execute(request);
+  lagging_.Advance();
   pipeline_.Take(batch.proposals);
   reads_.Take(batch.reads);
   batch.unreachable.clear();
@@ -155,6 +171,7 @@ void ReplicaLoop::Step(Message& message) {
   warnings_.OnMessage(message);
   const absl::Status taken = node_->Step(message);
   LOG_IF_EVERY_N(WARNING, !taken.ok(), 1000) << "dropped a message: " << taken;
+  if (taken.ok() && message.type == MessageType::kAppendReply) lagging_.OnReply(message);
 }
 
 void ReplicaLoop::StepNote(const Message& message) {
@@ -163,6 +180,7 @@ void ReplicaLoop::StepNote(const Message& message) {
     return;
   const PeerNote note = ReadPeerNote(message);
   succession_.OnNote(note);
+  if (Succession::SaysCurrent(note)) lagging_.OnCurrent(note.peer);
   // The owner may destroy its data, so an answer without this group's origin is not enough.
   const bool is_same_group = node_->origin() == kNoIdentity || node_->origin() == OriginOf(message);
   if (is_same_group || note.kind != PeerNote::Kind::kRemoved) removal_.OnNote(note);
@@ -226,6 +244,7 @@ void ReplicaLoop::Send(absl::Span<Message> messages) {
   if (messages.empty()) return;
   for (Message& message : messages) {
     if (StandsForData(message)) {
+      if (lagging_.Feed(message)) continue;
       snapshot_retries_.OnTransferBegin(message.to, message.log.index);
       snapshot_tasks_.push_back({.kind = SnapshotTask::Kind::kSend, .message = std::move(message)});
       continue;

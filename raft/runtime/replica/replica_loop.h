@@ -30,6 +30,8 @@
 #include "raft/runtime/replica/succession.h"
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/replica_status.h"
+#include "raft/runtime/snapshots/copy_backoff.h"
+#include "raft/runtime/snapshots/lagging_peers.h"
 #include "raft/runtime/snapshots/opened_snapshot.h"
 #include "raft/runtime/snapshots/snapshot_retries.h"
 #include "raft/runtime/snapshots/snapshot_task.h"
@@ -53,6 +55,10 @@ struct ReplicaLoopParts {
   // Called after the node may have changed its leader, and before the listener is.
   std::function<void()> publish = nullptr;
   Succession::Options succession = {};
+  LogHistory* history = nullptr;  // null: no peer is fed from the disk
+  // Asks for a Round when a feed has got its transfer slot, from any thread; null: at the next
+  // tick.
+  std::function<void()> wake = nullptr;
 };
 
 // A proposal's way on the leader:
@@ -137,6 +143,7 @@ class ReplicaLoop {
   void Step(Message& message);
   void StepNote(const Message& message);
   void Execute(ReplicaRequest& request);
+  void UpdateFitness();
   void StartReads();
   void ProcessReady();
   void Send(absl::Span<Message> messages);
@@ -167,7 +174,9 @@ class ReplicaLoop {
   absl::Status CheckSnapshots(const SnapshotEvents& events) const;
   void SubmitSnapshot(ApplyTask& task);
   void Handle(SnapshotEvent& event);
+  void OnDelivered(const SnapshotEvent& event);
   void OnFullWanted(Term term);
+  void OnCopyEnd(const SnapshotEvent& event);
   void ResumeTransfers(const absl::Status& written);
   void OnWritten(const SnapshotEvent& event);
   void OnNotWritten(const SnapshotEvent& event);
@@ -210,6 +219,8 @@ class ReplicaLoop {
   bool snapshot_under_way_ = false;
   bool retries_snapshot_ = false;     // the last one found no free descriptor
   bool wants_full_snapshot_ = false;  // transfers wait, because they have found a checkpoint
+  CopyBackoff copy_backoff_;
+  bool view_has_failed_ = false;                       // of the last copy
   const LogIndex replay_end_ = node_->commit_index();  // no earlier than the database's last entry
   bool opening_snapshot_ = false;                      // a SnapshotTask::Kind::kOpen is in flight
   uint32_t ticks_since_compaction_ = 0;
@@ -221,6 +232,7 @@ class ReplicaLoop {
   ApplyTasks applies_, spare_applies_;
   ApplyTasks held_applies_;  // while ProposalPipeline::blocks_applies
   SnapshotTasks snapshot_tasks_;
+  LaggingPeers lagging_;
   size_t open_appends_ = 0;  // submitted and not completed
   size_t open_applies_ = 0;
 };

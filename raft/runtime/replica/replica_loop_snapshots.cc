@@ -81,6 +81,7 @@ OpenedSnapshot ReplicaLoop::TakeOpened(const EntryId& last) {
 void ReplicaLoop::SubmitSnapshot(ApplyTask& task) {
   task.freeze = true;
   task.is_checkpoint = config_.checkpoints && !FullSnapshotIsDue();
+  if (!task.is_checkpoint) copy_backoff_.OnBegin(clock_ticks_);
   snapshot_under_way_ = true;
   retries_snapshot_ = false;
   snapshot_asked_at_ = submitted_.index;
@@ -107,7 +108,7 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
     case SnapshotEvent::Kind::kWritten:
       snapshot_under_way_ = false;
       OnWritten(event);
-      if (wants_full_snapshot_ && !event.meta.is_checkpoint) ResumeTransfers(absl::OkStatus());
+      if (wants_full_snapshot_ && !event.meta.is_checkpoint) OnCopyEnd(event);
       if (SnapshotIsDue())
         SubmitSnapshot(NewApply());  // by now perhaps nothing is applied any more
       return;
@@ -118,13 +119,9 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
     case SnapshotEvent::Kind::kNotSynced:
       return;  // CheckSnapshots has ended the round
     case SnapshotEvent::Kind::kDelivered:
-      LOG_IF(WARNING, !event.status.ok())
-          << "snapshot for replica " << event.peer << ": " << event.status;
-      ++(event.status.ok() ? snapshot_counters_.sent : snapshot_counters_.not_sent);
-      if (snapshot_retries_.OnTransferEnd(event.peer, event.status, node_->last_index())) {
-        node_->ReportSnapshot(event.peer, event.status.ok());
-      }
-      return;
+      return OnDelivered(event);
+    case SnapshotEvent::Kind::kFed:
+      return lagging_.OnSent(event);
     case SnapshotEvent::Kind::kOpened:
       opening_snapshot_ = false;
       if (open_restores_ < kMaxRestores) StepOpenedSnapshot(event.message, std::move(event.opened));
@@ -137,17 +134,39 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
   }
 }
 
+void ReplicaLoop::OnDelivered(const SnapshotEvent& event) {
+  const bool is_delivered = event.status.ok();
+  LOG_IF(WARNING, !is_delivered) << "snapshot for replica " << event.peer << ": " << event.status;
+  ++(is_delivered ? snapshot_counters_.sent : snapshot_counters_.not_sent);
+  if (event.refused_after_ticks.has_value())
+    copy_backoff_.OnFailure(clock_ticks_, *event.refused_after_ticks, event.status);
+  if (snapshot_retries_.OnTransferEnd(event.peer, event.status, node_->last_index()) &&
+      (!is_delivered || lagging_.OnDelivered(event.peer)))
+    node_->ReportSnapshot(event.peer, is_delivered);
+}
+
 // One full snapshot serves all waiting transfers, also if it was written while they reported.
 void ReplicaLoop::OnFullWanted(Term term) {
-  wants_full_snapshot_ = true;
+  const bool is_wanted = std::exchange(wants_full_snapshot_, true);
+  const absl::Status backoff = is_wanted ? absl::OkStatus() : copy_backoff_.Check(clock_ticks_);
   const std::optional<SnapshotMeta> newest = snapshots_->newest();
   if (term != node_->term()) {
     ResumeTransfers(absl::AbortedError("the leader's term is over"));
   } else if (newest.has_value() && !newest->is_checkpoint) {
     ResumeTransfers(absl::OkStatus());
+  } else if (!backoff.ok()) {
+    ResumeTransfers(
+        backoff);  // the transfers give up their slots, and the error stays in the status
+    if (view_has_failed_) succession_.OnCopyFailed();
   } else if (SnapshotIsDue()) {
     SubmitSnapshot(NewApply());
   }
+}
+
+void ReplicaLoop::OnCopyEnd(const SnapshotEvent& event) {
+  copy_backoff_.OnEnd(clock_ticks_, event.status);
+  view_has_failed_ = event.view_failed;
+  ResumeTransfers(event.status);
 }
 
 void ReplicaLoop::ResumeTransfers(const absl::Status& written) {
@@ -169,10 +188,14 @@ void ReplicaLoop::OnNotWritten(const SnapshotEvent& event) {
   retries_snapshot_ = IsDescriptorShortage(event.status) && event.meta.last.index > LogIndex{0};
   LOG(WARNING) << "cannot take a snapshot at index " << event.meta.last.index << ": "
                << event.status;
-  if (wants_full_snapshot_) {
+  if (event.view_failed && (wants_full_snapshot_ || node_->WantsNewerSnapshot()))
+    succession_.OnCopyFailed();
+  if (wants_full_snapshot_ && event.meta.is_checkpoint) {
     ResumeTransfers(event.status);
+  } else if (wants_full_snapshot_) {
+    OnCopyEnd(event);
     // The disk may never have room for a copy. Those attempts must not displace the checkpoints.
-    if (!event.meta.is_checkpoint) SubmitSnapshot(NewApply());
+    SubmitSnapshot(NewApply());
   }
   // A peer is waiting for a snapshot, and only another leader has one.
   if (!SnapshotIsLost() || !snapshot_retries_.has_failures()) return;
@@ -205,11 +228,12 @@ void ReplicaLoop::AdoptSnapshot() {
   node_->SetSnapshot(*std::move(newest));
   if (fallback.index <= compacted_.index) return;
   compacted_ = fallback;
+  lagging_.OnCompact(fallback.index);
   NewAppend().compact_through = fallback;
 }
 
-// Keeps what peers still need, as far as it weighs no more than max_retained_bytes: a follower does
-// the same, for it may lead next.
+// Keeps in memory what peers still need, as far as it weighs no more than max_retained_bytes: a
+// follower does the same, for it may lead next.
 void ReplicaLoop::CompactLog() {
   ticks_since_compaction_ = 0;
   if (snapshots_ == nullptr) return;

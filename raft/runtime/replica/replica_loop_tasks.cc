@@ -72,7 +72,8 @@ void ReplicaLoop::CompleteApply(ApplyTask& task) {
                                .meta = {.last = task.applied,
                                         .configuration = node_->configuration(),
                                         .is_checkpoint = task.is_checkpoint},
-                               .view = std::move(task.view)});
+                               .view = std::move(task.view),
+                               .is_copy = config_.checkpoints && !task.is_checkpoint});
   }
   if (task.done.sequence != 0) node_->Completed(task.done);
   if (task.restore.has_value()) {

@@ -139,20 +139,23 @@ RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& 
       disk_(parts.storage, parts.snapshots,
             config.async_tasks ? DiskMonitor::Mode::kBackground : DiskMonitor::Mode::kInline,
             PoolOf(&SharedRuntime::background)),
+      kept_log_(parts.storage, config.max_catch_up_bytes,
+                shared != nullptr ? &shared->kept_logs : nullptr),
       state_machine_(parts.state_machine, config.cluster, config.id),
       inbox_(BoundsOf(config)),
       writer_(parts.storage, parts.transport, latencies_),
       applier_(state_machine_, node->snapshot().last, latencies_),
       pace_(config.snapshot_bytes_per_tick,
             shared != nullptr ? TickedWritePace::Mode::kBorrow : TickedWritePace::Mode::kWait),
-      saver_(parts.snapshots == nullptr ? nullptr
-                                        : std::make_unique<SnapshotSaver>(
-                                              *parts.snapshots, pace_, state_machine_.AsDurable())),
+      saver_(parts.snapshots == nullptr
+                 ? nullptr
+                 : std::make_unique<SnapshotSaver>(*parts.snapshots, pace_,
+                                                   state_machine_.AsDurable(), &kept_log_)),
       loop_(config, std::move(node), MakeLoopParts(parts)),
       ticks_(config.id, absl::ToChronoNanoseconds(config.tick), Clock::now()),
       origin_(static_cast<uint64_t>(loop_.node().origin())),
       status_(CurrentStatus()),
-      background_(parts.storage, parts.transport, PoolOf(&SharedRuntime::background)),
+      background_(parts.storage, parts.transport, PoolOf(&SharedRuntime::background), &kept_log_),
       storage_lane_(
           [this](AppendTasks& tasks) { WriteOrDefer(tasks); },
           [this](AppendTasks& tasks) {
@@ -196,7 +199,9 @@ ReplicaLoopParts RunningReplica::MakeLoopParts(const ReplicaParts& parts) {
           .publish = [this] { Publish(); },
           .succession = {.spare_bytes = [this] { return disk_.ComputeSpareBytes(); },
                          .counts = shared_ != nullptr ? &shared_->leader_counts : nullptr,
-                         .balances = shared_ != nullptr && shared_->balances_leaders}};
+                         .balances = shared_ != nullptr && shared_->balances_leaders},
+          .history = kept_log_.history(),
+          .wake = [this] { inbox_.Wake(); }};
 }
 
 absl::Status RunningReplica::Propose(memory::Pooled<RaftProposal>& proposal) {
@@ -341,6 +346,7 @@ absl::Status RunningReplica::TendAfterTick() {
   if (found_disk_full_.exchange(false)) loop_.stalls().ResetAge(StallDetector::Work::kWrite);
   loop_.succession().set_lacks_space(disk_.space_is_low() || log_waits_.load());
   storage_lane_.Resume();
+  background_.Tick();
   pace_.Tick();
   if (saver_lane_ != nullptr) saver_lane_->Resume();
   if (courier_ != nullptr) courier_->Tick();
@@ -367,6 +373,7 @@ std::unique_ptr<SnapshotCourier> RunningReplica::MakeCourier(const ReplicaParts&
   SnapshotExchange::Options options;
   options.cluster = config_.cluster;
   options.self = config_.id;
+  options.kept_log = &kept_log_;
   options.transfer.bytes_per_tick = config_.snapshot_bytes_per_tick;
   return std::make_unique<SnapshotCourier>(
       options, *parts.snapshots, parts.transport,
@@ -437,6 +444,7 @@ void RunningReplica::End() {
   Inbox::Batch rest;
   inbox_.Take(Clock::now(), {}, rest);
   loop_.EndAll();
+  kept_log_.Close();
   ProposalBatch refused;
   refused.proposals.swap(rest.proposals);
   refused.End(ProposalEnd::kRefused);

@@ -44,6 +44,7 @@
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/replica_request.h"
 #include "raft/runtime/replica_status.h"
+#include "raft/runtime/snapshots/kept_log.h"
 #include "raft/runtime/snapshots/snapshot_courier.h"
 #include "raft/runtime/snapshots/snapshot_saver.h"
 #include "raft/runtime/snapshots/snapshot_task.h"
@@ -157,6 +158,7 @@ class RunningReplica final : public Replica {
   LogStorage& storage_;
   const memory::BufferReserve log_buffers_;
   DiskMonitor disk_;
+  KeptLog kept_log_;
   NamedStateMachine state_machine_;
   ProposalShare share_;  // outlives the proposals, which are in what follows
   MonotonicClock clock_;

@@ -64,6 +64,7 @@ void RunningReplica::TellStatus(Goes goes) {
 ReplicaStatus RunningReplica::CurrentStatus() const {
   ReplicaStatus status = loop_.Status();
   status.storage = storage_.stats();
+  status.kept_log_bytes = kept_log_.bytes();
   status.space = disk_.space();
   status.applied = applier_.applied();
   status.counters.entries_applied = applier_.entries_applied();

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "raft/core/types.h"
 #include "raft/runtime/replica/leader_counts.h"
@@ -13,6 +14,7 @@
 #include "raft/runtime/replica/monotonic_clock.h"
 #include "raft/runtime/replica/ticker.h"
 #include "raft/runtime/replica/worker_pool.h"
+#include "raft/runtime/snapshots/kept_log.h"
 #include "raft/runtime/stage_latencies.h"
 
 namespace blixard::raft {
@@ -27,10 +29,12 @@ struct SharedRuntime {
     size_t snapshot_threads = 1;
     uint64_t max_log_bytes = UINT64_MAX;
     bool balances_leaders = false;
+    std::optional<uint64_t> max_catch_up_bytes = std::nullopt;
   };
 
   explicit SharedRuntime(const Options& options)
       : log_budget(options.max_log_bytes),
+        kept_logs(options.max_catch_up_bytes),
         balances_leaders(options.balances_leaders),
         spare_apply_threads(static_cast<int>(options.apply_threads) - 1),
         // A slow round holds up all groups on the transport's thread, as on the only protocol
@@ -53,6 +57,7 @@ struct SharedRuntime {
   MonotonicClock clock;
   StageLatencies latencies{clock};  // 57 KiB, which is more than the rest of an idle replica
   LogBudget log_budget;
+  KeptLog::Budget kept_logs;
   const bool balances_leaders;
   LeaderCounts leader_counts;
   // How many more callbacks of each kind may wait for another group (ReplicaDuty::Wait).

@@ -63,7 +63,7 @@ Succession::Succession(const ReplicaConfig& config, RawNode& node, Transport& tr
       transport_(transport),
       options_(std::move(options)),
       slow_disk_ticks_(config.slow_disk_timeout / config.tick),
-      cooldown_ticks_(kSlowDiskCooldown / config.tick) {
+      cooldown_ticks_(kCooldown / config.tick) {
   answers_.reserve(node.configuration().voters.size());
   ever_answered_.reserve(answers_.capacity());
 }
@@ -92,7 +92,7 @@ bool Succession::IsPollOverdue() const {
 void Succession::OnNote(const PeerNote& note) {
   if (note.kind == PeerNote::Kind::kFitnessQuery) {
     Fitness fitness = Describe();
-    fitness.is_current = node_.applied_index() >= LogIndex{note.values[1]};
+    fitness.is_current = !is_stalled_ && node_.applied_index() >= LogIndex{note.values[1]};
     return SendPeerNote(node_, EncodeFitness(fitness, note), transport_);
   }
   if (note.kind != PeerNote::Kind::kFitness || !node_.configuration().HasVoter(note.peer)) return;
@@ -129,6 +129,19 @@ void Succession::Transfer(ReplicaRequest request) {
 void Succession::PrepareToStop() {
   if (!std::exchange(is_stopping_, true) && leads() && successor_ == kNoReplica)
     Poll(TransferReason::kStopping);
+}
+
+void Succession::OnCopyFailed() {
+  if (leads() && !is_handing_over() && now_ >= cooldown_until_) Poll(TransferReason::kCannotCopy);
+}
+
+void Succession::AskWhetherCurrent(const PeerStatus& peer) {
+  constexpr uint64_t kNoPoll = UINT64_MAX;
+  if (peer.match >= recent_commits_[0]) Ask(peer.id, kNoPoll);
+}
+
+bool Succession::SaysCurrent(const PeerNote& note) {
+  return note.kind == PeerNote::Kind::kFitness && DecodeFitness(note).is_current;
 }
 
 void Succession::End() {
@@ -191,13 +204,17 @@ void Succession::Poll(TransferReason reason) {
   for (const ReplicaId id : node_.configuration().voters) {
     if (!node_.IsReplicatingVoter(id)) continue;
     ++asked_;
-    SendPeerNote(node_,
-                 {.kind = PeerNote::Kind::kFitnessQuery,
-                  .peer = id,
-                  .values = {now_, recent_commits_[0].value}},
-                 transport_);
+    Ask(id, now_);
   }
   reason_ = asked_ > 0 ? reason : TransferReason::kNone;
+}
+
+void Succession::Ask(ReplicaId peer, uint64_t poll) {
+  SendPeerNote(node_,
+               {.kind = PeerNote::Kind::kFitnessQuery,
+                .peer = peer,
+                .values = {poll, recent_commits_[0].value}},
+               transport_);
 }
 
 void Succession::Decide() {
@@ -216,11 +233,19 @@ void Succession::Decide() {
       reason == TransferReason::kStopping || reviews_without_space_ > kPatientReviews;
   if (successor == kNoReplica && is_urgent) successor = FindSilentVoter();
   if (!node_.IsReplicatingVoter(successor) || !TransferTo(successor).ok()) return;
-  const char* const lack = Describe().spare_bytes > 0 ? "cannot write the log" : "low disk space";
-  LOG_IF(WARNING, reason == TransferReason::kNoSpace || reason == TransferReason::kSlowDisk)
-      << "replica " << node_.id() << " of cluster " << node_.config().cluster << ": "
-      << (reason == TransferReason::kNoSpace ? lack : "slow disk")
-      << ", transferring leadership to replica " << successor;
+  if (reason == TransferReason::kCannotCopy) cooldown_until_ = now_ + cooldown_ticks_;
+  LogTransfer(reason);
+}
+
+void Succession::LogTransfer(TransferReason reason) const {
+  const char* fault = nullptr;
+  if (reason == TransferReason::kSlowDisk) fault = "slow disk";
+  if (reason == TransferReason::kCannotCopy) fault = "cannot copy the state for a peer";
+  if (reason == TransferReason::kNoSpace)
+    fault = Describe().spare_bytes > 0 ? "cannot write the log" : "low disk space";
+  LOG_IF(WARNING, fault != nullptr)
+      << "replica " << node_.id() << " of cluster " << node_.config().cluster << ": " << fault
+      << ", transferring leadership to replica " << successor_;
 }
 
 absl::Status Succession::TransferAsRequested() {

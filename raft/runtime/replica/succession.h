@@ -1,6 +1,6 @@
 // Transfers leadership when another voter should lead: because this replica has no disk space, has
-// a slow disk or is stopping, on request, or to spread the leaders of many groups over their
-// processes.
+// a slow disk, cannot copy its state or is stopping, on request, or to spread the leaders of many
+// groups over their processes.
 //
 // A leader reviews its state once per election timeout. If it has a reason, it polls the voters for
 // their Fitness, and chooses when all have answered or it stops waiting for the rest.
@@ -29,9 +29,10 @@ namespace blixard::raft {
 // Deterministic. Not thread-safe. A poll does not allocate unless the group has grown.
 class Succession {
  public:
-  // After handing over because of a slow disk, a replica does not do so again for this long, and
-  // takes no leadership for balance. So disks that are slow by turns do not pass it back and forth.
-  static constexpr absl::Duration kSlowDiskCooldown = absl::Minutes(10);
+  // After handing over because of a slow disk or a failed copy, a replica does not do so again for
+  // this long, and takes no leadership for balance. So two such replicas do not pass it back and
+  // forth.
+  static constexpr absl::Duration kCooldown = absl::Minutes(10);
 
   struct Options {
     std::function<uint64_t()> spare_bytes = nullptr;  // of the disk, as in Fitness; null: unlimited
@@ -52,7 +53,15 @@ class Succession {
   void OnLeadershipChange();
   // Also set while the log waits for a file descriptor.
   void set_lacks_space(bool lacks_space) { lacks_space_ = lacks_space; }
+  // Also set while the state machine restores a snapshot.
   void set_stalled(bool is_stalled) { is_stalled_ = is_stalled; }
+  // A peer waits for a snapshot that this leader's state machine cannot write.
+  void OnCopyFailed();
+
+  // Asks a peer whether it has applied the log, unless it does not even have it. SaysCurrent is
+  // true of an answer that says so.
+  void AskWhetherCurrent(const PeerStatus& peer);
+  static bool SaysCurrent(const PeerNote& note);
 
   // Executes a ReplicaRequest::Kind::kTransfer. One without a target waits for a poll, which the
   // next request cuts short. If no voter reports that it is fit, the longest log decides.
@@ -75,7 +84,9 @@ class Succession {
   bool IsPollOverdue() const;
   bool IsFeedingNewMember() const;
   void Poll(TransferReason reason);
+  void Ask(ReplicaId peer, uint64_t poll);
   void Decide();
+  void LogTransfer(TransferReason reason) const;
   absl::Status TransferAsRequested();
   absl::Status TransferTo(ReplicaId successor);
   void EndRequest(const absl::Status& status);

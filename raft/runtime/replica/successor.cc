@@ -27,6 +27,8 @@ bool IsBetterLeader(TransferReason reason, const Fitness& leader, const Fitness&
               (voter.priority == leader.priority && voter.leaders + 1 < leader.leaders));
     case TransferReason::kSlowDisk:
       return is_ready && HasSlowerDisk(leader, voter);
+    case TransferReason::kCannotCopy:
+      return is_ready;
     case TransferReason::kNoSpace:
       return voter.spare_bytes > 0;  // at any priority, since no election would end the outage
     case TransferReason::kStopping:

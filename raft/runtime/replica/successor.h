@@ -15,7 +15,7 @@ inline constexpr uint64_t kSlowWriteNs = 20'000'000;
 // What a voter reports about itself.
 struct Fitness {
   ReplicaId id = kNoReplica;
-  bool can_lead = false;    // it has disk space, and is neither stalled nor stopping
+  bool can_lead = false;    // it has disk space, and is not stalled, restoring or stopping
   bool is_current = false;  // it has applied what was committed a few ticks ago
   // Free disk space. It is 0 below twice the reserve, so that leadership does not come right back.
   uint64_t spare_bytes = 0;
@@ -26,7 +26,14 @@ struct Fitness {
 };
 
 // In ascending order of urgency. A requested transfer counts as kStopping.
-enum class TransferReason : uint8_t { kNone, kBalance, kSlowDisk, kNoSpace, kStopping };
+enum class TransferReason : uint8_t {
+  kNone,
+  kBalance,
+  kSlowDisk,
+  kCannotCopy,
+  kNoSpace,
+  kStopping
+};
 
 // kNoReplica if no voter is better than the leader.
 ReplicaId ChooseSuccessor(TransferReason reason, const Fitness& leader,

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "memory_optimization/buffer_pool.h"
+#include "raft/runtime/snapshots/log_feed.h"
 #include "raft/storage/snapshot_transfer_codec.h"
 
 namespace blixard::raft {
@@ -42,6 +43,8 @@ SnapshotExchange::SnapshotExchange(const Options& options, SnapshotStore& store,
 
 void SnapshotExchange::Send(SnapshotTask& task, SnapshotEvents& events) {
   if (task.kind == SnapshotTask::Kind::kResume) return Resume(task.status, events);
+  if (task.kind == SnapshotTask::Kind::kFeed)
+    return events.push_back(SendFromLog(task, *options_.kept_log->history(), transport_));
   const ReplicaId peer = task.message.to;
   Sending& sending = sendings_[peer];
   sending.message = std::move(task.message);
@@ -149,6 +152,9 @@ void SnapshotExchange::Receive(absl::string_view frame) {
 }
 
 void SnapshotExchange::OnChunk(const SnapshotChunk& chunk) {
+  // Other groups of this process may lead, and keep their logs on the same disk.
+  if (options_.kept_log != nullptr && !store_.HasThrough(chunk.snapshot.index))
+    options_.kept_log->MakeRoom(chunk.stream_bytes - std::min(chunk.offset, chunk.stream_bytes));
   if (!is_blank_ || !IsForReplicaWithData(chunk.transfer)) return receiver_.OnChunk(chunk);
   if (chunk.route.cluster != options_.cluster || chunk.route.to != options_.self) return;
   SendAck({.route = {.cluster = options_.cluster, .from = options_.self, .to = chunk.route.from},
@@ -160,6 +166,7 @@ void SnapshotExchange::Tick() {
   receiver_.Tick();
   for (auto& [peer, sending] : sendings_) {
     if (sending.sender == nullptr) continue;
+    ++sending.ticks;
     const SnapshotBacklog backlog = BacklogOf(peer);
     if (IsInBacklog(sending.queued_through, backlog)) {
       sending.sender->TickWhileQueued(backlog.dequeued_bytes);
@@ -216,6 +223,7 @@ void SnapshotExchange::EndFinished(SnapshotEvents& events) {
     SnapshotEvent event{.kind = SnapshotEvent::Kind::kDelivered};
     event.peer = sending->first;
     event.status = sender->status();
+    if (sender->is_refused()) event.refused_after_ticks = sending->second.ticks;
     if (sender->read_failed()) OnReadError(sender->meta().last, sender->status());
     // The peer may have closed many groups, whose transfers would each hold a slot for a whole
     // timeout. A leader asks again only if it still hears from its follower.

@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "raft/core/message.h"
 #include "raft/core/types.h"
+#include "raft/runtime/snapshots/kept_log.h"
 #include "raft/runtime/snapshots/snapshot_task.h"
 #include "raft/runtime/snapshots/transfer_slots.h"
 #include "raft/runtime/transport.h"
@@ -33,6 +34,7 @@ class SnapshotExchange {
     ClusterId cluster{0};
     ReplicaId self = kNoReplica;
     SnapshotTransferOptions transfer{};
+    KeptLog* kept_log = nullptr;  // for kFeed tasks; it also yields to a snapshot that arrives
   };
 
   // `on_slot` asks for a call of Work, from any thread: see TransferSlots::Ticket.
@@ -45,7 +47,7 @@ class SnapshotExchange {
   // fails when another transfer to that peer goes unanswered.
   //
   // A checkpoint is never sent. The transfer reports kFullWanted instead, and keeps its slot until
-  // a kResume task, which this call takes too.
+  // a kResume task, which this call takes too. It also executes kFeed tasks.
   void Send(SnapshotTask& task, SnapshotEvents& events);
 
   // What a peer's exchange gave its transport. Damaged frames and those for others are dropped.
@@ -71,6 +73,7 @@ class SnapshotExchange {
     uint64_t queued_through = 0;  // SnapshotBacklog::enqueued_bytes after its latest chunk
     Message message;              // for the peer's core, once the data are there
     bool waits_for_full = false;
+    uint64_t ticks = 0;  // with a sender
   };
 
   bool Start(Sending& sending, const EntryId& last, SnapshotEvents& events);

@@ -49,8 +49,9 @@ std::map<ReplicaId, std::string> SnapshotRetries::Errors() const {
   for (const auto& [peer, catch_up] : catch_ups_) {
     if (!catch_up.is_outrun) continue;
     errors[peer] =
-        "the entries after the snapshot were compacted before the replica got them; retain more of "
-        "the log, or raise the snapshot rate";
+        "the entries after the snapshot were compacted before the replica got them; free disk "
+        "space on the leader, let it keep more of the log, or write less until the replica has "
+        "caught up";
   }
   for (const auto& [peer, failure] : failures_) errors[peer] = failure.error;
   return errors;

@@ -2,8 +2,10 @@
 #ifndef BLIXARD_RAFT_RUNTIME_SNAPSHOTS_SNAPSHOT_TASK_H_
 #define BLIXARD_RAFT_RUNTIME_SNAPSHOTS_SNAPSHOT_TASK_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -23,15 +25,21 @@ struct SnapshotTask {
     kBegin,   // a leader's `message` tells how the group began: a snapshot without data
     kOpen,    // open the stored snapshot that a leader's `message` announces
     kResume,  // the full snapshot that transfers wait for is durable, or failed with `status`
+    kFeed,    // send appends like `message`, from its log.index up to its commit at most
   };
   Kind kind = Kind::kWrite;
   SnapshotMeta meta = {};
   std::unique_ptr<StateView> view = {};
   Message message = {};
   absl::Status status = absl::OkStatus();
+  bool is_copy = false;     // kWrite: a database's full snapshot, which only a peer needs
+  size_t window_bytes = 0;  // kFeed: of all appends, but at least one is sent
+  size_t append_bytes = 0;  // kFeed: of each
 
   // Otherwise it is for the SnapshotSaver.
-  bool is_for_exchange() const { return kind == Kind::kSend || kind == Kind::kResume; }
+  bool is_for_exchange() const {
+    return kind == Kind::kSend || kind == Kind::kResume || kind == Kind::kFeed;
+  }
 };
 
 // Back to it.
@@ -44,6 +52,7 @@ struct SnapshotEvent {
     kOpened,      // `opened` is the snapshot that `message` announces
     kFullWanted,  // a transfer of `term` has found a checkpoint, and waits for a kResume task
     kNotSynced,   // the state machine's database failed with `status`, which is final
+    kFed,         // a kFeed task has sent up to message.log, or nothing, and ended with `status`
   };
   Kind kind = Kind::kWritten;
   SnapshotMeta meta = {};
@@ -52,6 +61,9 @@ struct SnapshotEvent {
   absl::Status status = absl::OkStatus();
   OpenedSnapshot opened = {};
   Term term = {};
+  bool view_failed = false;  // kNotWritten: the error is the state machine's, and not the disk's
+  // kDelivered: the peer has refused the snapshot, after a transfer of so many ticks.
+  std::optional<uint64_t> refused_after_ticks = std::nullopt;
 };
 
 using SnapshotTasks = std::vector<SnapshotTask>;

@@ -19,6 +19,8 @@ class WritePace {
   // Returns how many of the `wanted` bytes (above 0) may be written now, at least 1; may block
   // until then. An error: stop writing.
   virtual absl::StatusOr<size_t> Take(size_t wanted) = 0;
+  // That error, for work that writes nothing.
+  virtual absl::Status CheckRunning() { return absl::OkStatus(); }
 };
 
 // So many bytes a tick. Thread-safe: one takes, another one's clock ticks.
@@ -38,10 +40,15 @@ class TickedWritePace : public WritePace {
       ++borrowed_ticks_;
     }
     refilled_.wait(lock, [this] { return left_ > 0 || stopped_; });
-    if (stopped_) return absl::CancelledError("the replica stops");
+    if (stopped_) return Stopped();
     const uint64_t taken = std::min<uint64_t>(wanted, left_);
     left_ -= taken;
     return taken;
+  }
+
+  absl::Status CheckRunning() override {
+    const std::lock_guard lock(mutex_);
+    return stopped_ ? Stopped() : absl::OkStatus();
   }
 
   void Tick() {
@@ -67,6 +74,8 @@ class TickedWritePace : public WritePace {
   }
 
  private:
+  static absl::Status Stopped() { return absl::CancelledError("the replica stops"); }
+
   const uint64_t bytes_per_tick_;
   const Mode mode_;
   std::mutex mutex_;

@@ -347,6 +347,31 @@ TEST_F(CheckpointTest, NewMemberJoinsWhileCheckpointsFollowEachOther) {
   EXPECT_EQ(databases_[2].Get(&CounterDatabase::restored), 1);
 }
 
+TEST_F(CheckpointTest, FailedRestoreNamesACureThatWorks) {
+  config_.max_catch_up_bytes = 0;  // so that the learner gets a copy, however soon it is stopped
+  Found();
+  AddMore(3);
+  AddLearner(2);
+  ASSERT_THAT(Start(2), IsOk());
+  AwaitCount(2);
+  Stop(2);
+  for (int round = 0; round < 2; ++round) {
+    AddMore(3);
+    Checkpoint();
+  }
+  databases_[2].restore_error = absl::ResourceExhaustedError("disk is full");
+  const auto names_the_cure =
+      StatusIs(absl::StatusCode::kResourceExhausted,
+               AllOf(HasSubstr("disk is full"), HasSubstr("delete the database but keep")));
+  ASSERT_THAT(Start(2), IsOk());
+  EXPECT_THAT(processes_[2]->failure.get_future().get(), names_the_cure);
+  EXPECT_THAT(Start(2), names_the_cure);
+  databases_[2].restore_error = absl::OkStatus();
+  databases_[2].rows = databases_[2].synced = {};
+  ASSERT_THAT(Start(2), IsOk());
+  AwaitCount(2);
+}
+
 TEST_F(CheckpointTest, FailingFullSnapshotsAreReportedAndDoNotDisplaceCheckpoints) {
   config_.snapshot_entries = 1000;
   Found();

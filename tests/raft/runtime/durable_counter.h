@@ -43,6 +43,7 @@ struct CounterDatabase {
   absl::Status execute_error;
   absl::Status sync_error;
   absl::Status view_error;
+  absl::Status restore_error;
 };
 
 // Every request adds 1, and its outcome is the new count.
@@ -100,6 +101,7 @@ class DurableCounter : public DurableStateMachine {
     uint64_t count = 0;
     if (!absl::SimpleAtoi(*bytes, &count)) return absl::DataLossError("not a count");
     const std::lock_guard lock(database_.mutex);
+    if (!database_.restore_error.ok()) return database_.restore_error;
     ++database_.restored;
     database_.rows = {.count = count, .last = last};
     return absl::OkStatus();

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -123,6 +124,59 @@ TEST_F(SnapshotSaverTest, StateMachineThatCannotWriteItsPictureHarmsNothing) {
   EXPECT_EQ(event.status, absl::InternalError("no picture today"));
   EXPECT_THAT(store_->status(), IsOk());
   EXPECT_THAT(files_.List("/snapshots").value(), IsEmpty()) << "no trace";
+}
+
+// Asks `goes_on` before each of its 20 pieces, with the number of the pass.
+class PieceView : public StateView {
+ public:
+  explicit PieceView(std::function<bool(int)> goes_on) : goes_on_(std::move(goes_on)) {}
+  absl::Status WriteTo(SnapshotSink& sink) override {
+    ++passes_;
+    absl::Status status;
+    for (int piece = 0; piece < 20 && status.ok() && goes_on_(passes_); ++piece)
+      status = sink.Write(std::string(kStreamBytes, 'x'));
+    return status;
+  }
+
+ private:
+  const std::function<bool(int)> goes_on_;
+  int passes_ = 0;
+};
+
+SnapshotTask CopyTask(std::function<bool(int)> goes_on) {
+  return {
+      .meta = MetaOf(5), .view = std::make_unique<PieceView>(std::move(goes_on)), .is_copy = true};
+}
+
+TEST_F(SnapshotSaverTest, StopEndsTheScanOfACopy) {
+  TickedWritePace pace(1000);
+  pace.Stop();
+  int pieces = 0;
+  SnapshotTask task = CopyTask([&](int) { return ++pieces > 0; });
+  const SnapshotEvent event = SnapshotSaver(*store_, pace).Execute(task);
+  EXPECT_EQ(event.status.code(), absl::StatusCode::kCancelled);
+  EXPECT_FALSE(event.view_failed);
+  EXPECT_EQ(pieces, 1);
+}
+
+TEST_F(SnapshotSaverTest, CopyEndsAsSoonAsItsRestNoLongerFits) {
+  int written = 0;
+  const SnapshotEvent event = Execute(CopyTask([&](int pass) {
+    if (pass == 2 && ++written == 5) files_.set_capacity_bytes(19 * kStreamBytes);
+    return true;
+  }));
+  EXPECT_EQ(event.status.code(), absl::StatusCode::kResourceExhausted);
+  EXPECT_FALSE(event.view_failed);
+  EXPECT_LE(written, 8) << "the saver holds back less than three pieces";
+}
+
+// The copy would otherwise be an empty database.
+TEST_F(SnapshotSaverTest, ViewThatWritesOnlyOnceGivesNoCopy) {
+  const SnapshotEvent event = Execute(CopyTask([](int pass) { return pass == 1; }));
+  EXPECT_TRUE(event.view_failed);
+  EXPECT_THAT(std::string(event.status.message()),
+              ::testing::HasSubstr("the same bytes every time"));
+  EXPECT_THAT(files_.List("/snapshots").value(), IsEmpty());
 }
 
 // Whatever step of it fails, the store says so from then on; whoever owns it stops.

@@ -1,6 +1,7 @@
 // Snapshots of real replicas: taken, compacted behind, restarted from.
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <string>
 #include <vector>
 
@@ -147,6 +148,39 @@ TEST(SnapshotTest, AbsentFollowerDoesNotMakeTheLeaderHoldItsLog) {
   group.AwaitApplied(500);
   EXPECT_EQ(group.state_machine(leader % 3 + 1).journal(), group.state_machine(leader).journal());
   EXPECT_GT(group.replica(leader % 3 + 1).Status().node.snapshot_index, LogIndex{300});
+}
+
+TEST(SnapshotTest, HeartbeatsGoOnWhileAFeedWaits) {
+  std::atomic<bool> holds_feed = false;
+  std::atomic<int> heartbeats = 0;
+  std::atomic<uint64_t> in_memory = 0;  // the leader's first index
+  ReplicaGroupOptions options = Options(3);
+  options.configure = [configure = options.configure](ReplicaConfig& config) {
+    configure(config);
+    config.prefers_log = true;
+    config.priority = config.id == ReplicaId{1} ? 1 : 0;
+  };
+  options.on_send = [&](const Message& message) {
+    if (holds_feed && message.type == MessageType::kHeartbeat) ++heartbeats;
+    if (message.entries.empty() || message.entries.front().index.value >= in_memory) return;
+    holds_feed = true;
+    ReplicaGroup::Await([&] { return heartbeats >= 10; }, "heartbeats beside the feed");
+  };
+  ReplicaGroup group(options);
+  for (uint64_t id : {1, 2, 3}) group.Start(id);
+  const uint64_t leader = group.Elect();
+  AnswerBox box;
+  ProposeMany(group, leader, 1, box);
+  group.AwaitApplied(1);
+  group.Stop(3);
+  ProposeMany(group, leader, 500, box);
+  const auto first_index = [&] { return group.replica(leader).Status().node.first_index.value; };
+  group.Await([&] { return first_index() > 300; }, "the log is compacted");
+  in_memory = first_index();
+  group.Start(3);
+  group.AwaitApplied(501);
+  EXPECT_TRUE(holds_feed);
+  EXPECT_EQ(group.replica(3).Status().counters.snapshots.received, 0U);
 }
 
 // At the start, with each change that is applied, and with a snapshot that is installed.

@@ -106,6 +106,26 @@ TEST_F(PagesTest, WhoStopsIsNotReady) {
   EXPECT_EQ(Ask("/healthz").status, 200u);
 }
 
+TEST_F(PagesTest, FeedIsToldFromASnapshot) {
+  ChangeCounts changes;
+  Reading reading = Leading(&changes);
+  for (raft::PeerStatus& peer : reading.replica.node.peers)
+    peer.state = raft::ProgressState::kSnapshot;
+  reading.replica.fed_peers = {raft::ReplicaId{3}};
+  reading.replica.kept_log_bytes = 4096;
+  pages_.Show(reading, kNow);
+  const std::string text = Ask("/metrics").text;
+  for (const char* const line : {
+           "blixard_peer_catching_up{peer=\"2\",source=\"log\"} 0\n",
+           "blixard_peer_catching_up{peer=\"2\",source=\"snapshot\"} 1\n",
+           "blixard_peer_catching_up{peer=\"3\",source=\"log\"} 1\n",
+           "blixard_peer_catching_up{peer=\"3\",source=\"snapshot\"} 0\n",
+           "blixard_log_kept_bytes 4096\n",
+       }) {
+    EXPECT_THAT(text, HasSubstr(line));
+  }
+}
+
 TEST_F(PagesTest, FiguresAreThoseOfTheReading) {
   ChangeCounts changes;
   changes.CountOutcome({.op = scheduler::RequestOp::kCreateVm}, "\x02");

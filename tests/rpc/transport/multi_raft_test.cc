@@ -120,9 +120,12 @@ class MultiRaftTest : public ::testing::Test {
 
   absl::Status Add(size_t host, uint64_t group) {
     auto state = std::make_unique<Requests>(gate_);
-    const auto added = hosts_[host]->AddGroup(
-        ConfigOf(host, group), {.directory = DirectoryOf(host, group), .reserve_bytes = 0},
-        {.state_machine = *state}, [this](const absl::Status&) { ++failures_; });
+    const auto added = hosts_[host]->AddGroup(ConfigOf(host, group),
+                                              {.directory = DirectoryOf(host, group),
+                                               .reserve_bytes = 0,
+                                               .segment_bytes = segment_bytes_},
+                                              {.state_machine = *state},
+                                              [this](const absl::Status&) { ++failures_; });
     if (added.ok()) states_[{host, group}] = std::move(state);
     return added.status();
   }
@@ -153,6 +156,7 @@ class MultiRaftTest : public ::testing::Test {
   const VolatileDirectory directory_;
   MultiRaftOptions options_ = {.fleet = raft::ClusterId{9}};
   raft::ReplicaConfig config_ = {.tick = absl::Milliseconds(20), .election_ticks = 25};
+  uint64_t segment_bytes_ = raft::DiskOptions().segment_bytes;
   absl::Notification gate_;
   std::atomic<int> failures_ = 0;
   std::map<std::pair<size_t, uint64_t>, std::unique_ptr<Requests>> states_;
@@ -391,6 +395,48 @@ TEST_F(MultiRaftTest, OnlyLargeLogsTakeSnapshotsForTheBudget) {
   for (int i = 0; i < 100; ++i) ASSERT_TRUE(Commit(1, std::string(2000, 'x')));
   EXPECT_TRUE(Eventually([&] { return Find(0, 1)->Status().counters.snapshots.taken > 0; }));
   EXPECT_EQ(Find(0, 2)->Status().counters.snapshots.taken, 0);
+}
+
+TEST_F(MultiRaftTest, GroupsShareOneLimitOnTheirKeptLogs) {
+  constexpr uint64_t kGroups = 8;  // more than the slots for one peer
+  constexpr uint64_t kLimit = 12 << 20;
+  options_.max_catch_up_bytes = kLimit;
+  segment_bytes_ = 128 << 10;
+  config_.prefers_log = true;
+  config_.snapshot_bytes = 32 << 10;
+  config_.max_retained_bytes = 0;
+  config_.election_ticks = 40;  // a change of leader would cost a snapshot
+  StartHosts(3);
+  AddEverywhere(kGroups);
+  const auto kept = [&](uint64_t group) { return Find(0, group)->Status().kept_log_bytes; };
+  const auto write_until_kept = [&](uint64_t group, uint64_t bytes) {
+    return Eventually(
+        [&] { return TryCommit(group, std::string(4000, 'x')) && kept(group) >= bytes; });
+  };
+  for (uint64_t group = 1; group <= kGroups; ++group) {
+    ASSERT_EQ(raft::TakeLeadershipAndWait(*Find(0, group), absl::Minutes(1)), absl::OkStatus());
+    ASSERT_TRUE(Commit(group, "first"));
+    ASSERT_TRUE(Eventually([&] { return states_.at({2, group})->Has("first"); }));
+    ASSERT_EQ(hosts_[2]->RemoveGroup(raft::ClusterId{group}), absl::OkStatus());
+  }
+  for (uint64_t group = 2; group <= kGroups; ++group)
+    ASSERT_TRUE(write_until_kept(group, kLimit / 10));
+  // Alone, this group would be far from the limit. It is the largest, and loses its log.
+  ASSERT_TRUE(write_until_kept(1, kLimit / 6));
+  uint64_t most = 0;
+  ASSERT_TRUE(Eventually([&] {
+    most = std::max(most, kept(1));
+    return (most > kLimit / 3 || TryCommit(1, std::string(4000, 'x'))) && kept(1) == 0;
+  }));
+  for (uint64_t group = 1; group <= kGroups; ++group) {
+    ASSERT_TRUE(Commit(group, "last"));
+    ASSERT_EQ(Add(2, group), absl::OkStatus());
+  }
+  for (uint64_t group = 1; group <= kGroups; ++group) {
+    EXPECT_TRUE(
+        Eventually([&] { return states_.at({2, group})->Has("last") && kept(group) == 0; }));
+    EXPECT_EQ(Find(2, group)->Status().counters.snapshots.received, group == 1 ? 1 : 0) << group;
+  }
 }
 
 TEST_F(MultiRaftTest, NoAcknowledgedWriteIsLostWhileGroupsComeAndGo) {

@@ -1,0 +1,193 @@
+// A copy of a database harms only the member that needs it.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "raft/runtime/replica/succession.h"
+#include "tests/raft/runtime/log_lines.h"
+#include "tests/raft/runtime/stepped_group.h"
+
+namespace blixard::raft {
+namespace {
+
+class DatabaseCopyTest : public ::testing::Test {
+ protected:
+  static constexpr uint64_t kCopyBytes = 2'000'000;  // more than a transfer's window
+  static constexpr int kAttemptTicks = 30;
+
+  // Replica 3 is away, and will need a copy.
+  void SetUp() override {
+    group_.config.checkpoints = true;
+    for (const uint64_t id : {1, 2}) group_.machine(id).copy_bytes = kCopyBytes;
+    group_.Found();
+    group_.Kill(3);
+    group_.Tick(20);
+    group_.Write(60);
+  }
+
+  void LeaveFree(uint64_t id, uint64_t bytes) {
+    MemoryFileSystem& disk = group_.machine(id).disk;
+    disk.set_capacity_bytes(disk.used_bytes() + bytes);
+  }
+
+  // Replica 3 returns, and the leader's first attempt at a copy takes kAttemptTicks.
+  void MakeASlowAttempt() {
+    leader_.holds_saves = true;
+    group_.Start(3);
+    ASSERT_TRUE(group_.TickUntil([&] { return leader_.database.frozen == 1; }));
+    group_.Tick(kAttemptTicks);
+    leader_.holds_saves = false;
+    ASSERT_TRUE(group_.TickUntil([&] { return !Error().empty(); }));
+  }
+
+  // Checkpoints go on meanwhile, which also prune a copy that was written.
+  void ExpectNoScanForTenAttempts() {
+    const int scans = leader_.scans;
+    const uint64_t checkpoints = group_.Status(1).counters.snapshots.taken;
+    group_.Write(64);
+    group_.Tick((10 * kAttemptTicks) - 12);
+    EXPECT_EQ(leader_.scans, scans);
+    EXPECT_GE(group_.Status(1).counters.snapshots.taken, checkpoints + 3);
+  }
+
+  std::string Error() { return group_.Status(1).snapshot_errors[ReplicaId{3}]; }
+  void DamageView(uint64_t id) {
+    group_.machine(id).database.view_error = absl::DataLossError("a damaged page");
+  }
+
+  SteppedGroup group_;
+  SteppedGroup::Machine& leader_ = group_.machine(1);
+};
+
+TEST_F(DatabaseCopyTest, CopyThatDoesNotFitIsNotBegunAndItsSizeIsReported) {
+  LeaveFree(1, kCopyBytes + SteppedGroup::kReserveBytes);
+  const uint64_t writes = leader_.disk.writes();
+  MakeASlowAttempt();
+  EXPECT_EQ(leader_.scans, 1);
+  EXPECT_LT(leader_.disk.writes() - writes, 15U) << "a copy takes over 30";
+  ExpectNoScanForTenAttempts();
+  EXPECT_THAT(Error(), ::testing::ContainsRegex("needs 2000[0-9]{3} bytes plus 65536 reserved"));
+  LeaveFree(1, kCopyBytes + (3 * SteppedGroup::kReserveBytes));
+  EXPECT_TRUE(group_.CatchesUp(3));
+  EXPECT_EQ(group_.FindLeader(), 1U);
+}
+
+TEST_F(DatabaseCopyTest, ReceiverRefusesAtTheFirstChunkAndLogsWhy) {
+  const LogLines log;
+  LeaveFree(3, kCopyBytes);
+  group_.machine(3).holds_frames = true;
+  group_.Start(3);
+  ASSERT_TRUE(group_.TickUntil([&] { return leader_.scans == 2; }));
+  group_.Tick(2);
+  const uint64_t writes = group_.machine(3).disk.writes();
+  group_.machine(3).holds_frames = false;
+  group_.Tick();
+  EXPECT_EQ(group_.machine(3).disk.writes(), writes);
+  EXPECT_THAT(Error(), ::testing::ContainsRegex("refused .* has 200000. bytes"));
+  EXPECT_THAT(log.text(), ::testing::HasSubstr("cannot receive a snapshot yet: not enough disk"));
+}
+
+TEST_F(DatabaseCopyTest, RefusedCopyIsNotWrittenAgainForTenTimesAsLong) {
+  LeaveFree(3, kCopyBytes);
+  MakeASlowAttempt();
+  ExpectNoScanForTenAttempts();
+  EXPECT_THAT(Error(), ::testing::HasSubstr("refused"));
+  LeaveFree(3, 2 * kCopyBytes);
+  EXPECT_TRUE(group_.CatchesUp(3));
+}
+
+TEST_F(DatabaseCopyTest, KeptLogYieldsToACopyOnlyIfThatThenFits) {
+  group_.config.prefers_log = true;
+  group_.Kill(1);
+  group_.Start(1);
+  group_.Lead(1);
+  group_.Write(200);  // kept for replica 3
+  const uint64_t kept = group_.Status(1).kept_log_bytes;
+  ASSERT_GT(kept, 4 * SteppedGroup::kReserveBytes);
+  LeaveFree(1, kCopyBytes / 2);
+  group_.Start(4);
+  group_.Change({.type = MemberChangeType::kAddLearner, .id = ReplicaId{4}});
+  ASSERT_TRUE(group_.TickUntil([&] { return !group_.Status(1).snapshot_errors.empty(); }));
+  EXPECT_GE(group_.Status(1).kept_log_bytes, kept);
+  LeaveFree(1, kCopyBytes);
+  EXPECT_TRUE(group_.CatchesUp(4));
+  group_.Tick();
+  EXPECT_EQ(group_.Status(1).kept_log_bytes, 0U);
+}
+
+TEST_F(DatabaseCopyTest, RestoringFollowerNeitherCampaignsNorIsChosen) {
+  group_.machine(3).holds_applies = true;
+  group_.Start(3);
+  ASSERT_TRUE(group_.TickUntil([&] { return group_.CountSnapshots(3) == 1; }));
+  group_.Tick(5);
+  ASSERT_EQ(group_.Status(3).node.last_index, group_.Status(1).node.last_index);
+  int fitness_reports = 0;
+  group_.loses = [&](const Message& message) {
+    const bool reports = IsPeerNote(message) && message.from == ReplicaId{3};
+    constexpr uint16_t kCanLead = 0x200;
+    if (reports && (ReadPeerNote(message).flags & kCanLead) == 0) ++fitness_reports;
+    return message.from == ReplicaId{2};  // so that only replica 3 could take over
+  };
+  group_.Tick(5);
+  EXPECT_GT(fitness_reports, 0);
+  group_.Kill(1);
+  group_.Tick(100);
+  EXPECT_EQ(group_.Status(3).counters.elections, 0U);
+  group_.machine(3).holds_applies = false;
+  EXPECT_TRUE(group_.TickUntil([&] { return group_.Status(3).counters.elections > 0; }));
+}
+
+TEST_F(DatabaseCopyTest, RestoringFollowersConfirmedReadWaits) {
+  struct : ReadListener {
+    void OnReadEnd(uint64_t, ReadEnd end, LogIndex) override { ends.push_back(end); }
+    std::vector<ReadEnd> ends;
+  } reader;
+  group_.machine(3).holds_applies = true;
+  group_.Start(3);
+  ASSERT_TRUE(group_.TickUntil([&] { return group_.CountSnapshots(3) == 1; }));
+  group_.Read(3, {.listener = &reader});
+  group_.Tick(100);
+  EXPECT_THAT(reader.ends, ::testing::IsEmpty());
+  group_.machine(3).holds_applies = false;
+  EXPECT_TRUE(group_.CatchesUp(3));
+  group_.Kill(3);
+  EXPECT_THAT(reader.ends, ::testing::ElementsAre(ReadEnd::kReady));
+}
+
+TEST_F(DatabaseCopyTest, LeaderWhoseViewFailsHandsOver) {
+  DamageView(1);
+  group_.Start(3);
+  EXPECT_TRUE(group_.CatchesUp(3));
+  EXPECT_EQ(group_.FindLeader(), 2U);
+}
+
+TEST_F(DatabaseCopyTest, LeaderWhoseViewFailsWaitsForAFitVoter) {
+  DamageView(1);
+  group_.machine(2).holds_applies = true;
+  group_.Write(2);
+  group_.Tick(10);
+  group_.Start(3);
+  group_.Tick(200);
+  EXPECT_EQ(group_.FindLeader(), 1U);
+  EXPECT_EQ(Error(), "a damaged page");
+  group_.machine(2).holds_applies = false;
+  EXPECT_TRUE(group_.CatchesUp(3));
+}
+
+TEST_F(DatabaseCopyTest, DamagedLeadersHandOverOnceInTenMinutes) {
+  const int cooldown_ticks = static_cast<int>(Succession::kCooldown / group_.config.tick);
+  for (const uint64_t id : {1, 2}) DamageView(id);
+  const Term first = group_.Status(1).node.term;
+  group_.Start(3);
+  group_.Tick(cooldown_ticks - 100);
+  EXPECT_EQ(group_.Status(1).node.term, first + 2);
+  group_.Tick(400);
+  EXPECT_EQ(group_.Status(1).node.term, first + 4);
+}
+
+}  // namespace
+}  // namespace blixard::raft
