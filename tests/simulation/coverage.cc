@@ -37,7 +37,6 @@ absl::string_view RareName(Rare rare) {
       "snapshot_piece_lost",
       "snapshot_delivered",
       "fed_from_log",
-      "feed_failed",
       "log_kept",
       "kept_log_trimmed",
       "snapshot_installed",

@@ -45,8 +45,7 @@ enum class Rare : uint8_t {
   kSnapshotPieceLost,  // on the way
   kSnapshotDelivered,
   kFedFromLog,
-  kFeedFailed,  // its entries could not be read
-  kLogKept,     // a segment, for a peer
+  kLogKept,  // a segment, for a peer
   kKeptLogTrimmed,
   kSnapshotInstalled,  // it replaced a replica's log
   kSnapshotRestored,   // a process started from one

@@ -21,7 +21,7 @@ void VirtualReplica::CheckSnapshotSend(const SnapshotTask& task) {
 }
 
 void VirtualReplica::NoteFed(const SnapshotEvent& event) {
-  coverage_.Hit(event.status.ok() ? Rare::kFedFromLog : Rare::kFeedFailed);
+  if (event.status.ok()) coverage_.Hit(Rare::kFedFromLog);
   if (!event.status.ok() && !absl::IsNotFound(event.status))
     feed_checks_->OnReadError(event.message.to);
 }

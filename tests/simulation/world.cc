@@ -90,11 +90,11 @@ bool PrefersLog(const WorldOptions& options) {
   return memory::SplitMix(options.seed ^ 0x66656564).Below(3) == 0;
 }
 
-// Mostly the default, which no run reaches. Otherwise no log is kept, or a single segment.
+// Mostly the default, which no run reaches. With 1, every kept segment exceeds the limit.
 std::optional<uint64_t> CatchUpLimitOf(const WorldOptions& options) {
   const uint64_t draw = memory::SplitMix(options.seed ^ 0x6b657074).Below(8);
   if (draw > 2) return std::nullopt;
-  return std::min<uint64_t>(draw, 1) * 8 * 1024 * options.state.times_larger;
+  return std::min<uint64_t>(draw, 1);
 }
 
 class World final : public ReplicaSurroundings {

@@ -1,128 +1,28 @@
 // Measures examples/sqlite_kv with and without ReplicaConfig::checkpoints, on one voter: the bytes
-// of snapshots, restarts after SIGKILL, and the catch-up of a new member during writes.
+// of snapshots, restarts after SIGKILL, and the catch-up of a member during writes.
 #include <glog/logging.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
-#include <fstream>
 #include <optional>
 #include <sstream>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
-#include "bench/cpu_time.h"
-#include "bench/raft/checkpoints/loaded_server.h"
-#include "bench/raft/measured_process.h"
+#include "bench/raft/checkpoints/lagging_member.h"
+#include "bench/raft/checkpoints/process.h"
 #include "bench/result.h"
-#include "examples/sqlite_kv/server.h"
 
 namespace blixard::bench {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr double kMib = 1 << 20;
 constexpr double kMemoryTargetMib = 256;
-
-raft::ReplicaConfig ConfigOf(bool checkpoints) {
-  raft::ReplicaConfig config = sqlite_kv::DefaultConfig();
-  if (!checkpoints) sqlite_kv::TurnOffCheckpoints(config);
-  return config;
-}
-
-struct Side {
-  fs::path directory;
-  bool checkpoints;
-  size_t interval_mib = ConfigOf(checkpoints).snapshot_bytes >> 20;  // between snapshots
-};
-
-std::string FreeAddress() {
-  const int listener = socket(AF_INET, SOCK_STREAM, 0);
-  CHECK(listener >= 0) << "cannot open a socket";
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof(address);
-  PCHECK(bind(listener, reinterpret_cast<sockaddr*>(&address), size) == 0);
-  PCHECK(getsockname(listener, reinterpret_cast<sockaddr*>(&address), &size) == 0);
-  close(listener);
-  return absl::StrCat("127.0.0.1:", ntohs(address.sin_port));
-}
-
-// A replica in another process. The destructor kills it.
-class Process {
- public:
-  // Without a leader, it is the only voter, and the constructor returns once it serves reads.
-  explicit Process(const Side& side, int id = 1, const Process* leader = nullptr)
-      : side_(side), process_(Command(id, leader), side.directory.string() + ".log") {
-    while (leader == nullptr && Ask("get nothing") != "not found") Pause();
-  }
-
-  std::string Ask(const std::string& line) {
-    const std::optional<std::string> response = process_.Ask(line + "\n");
-    CHECK(response.has_value()) << "the replica has ended; see " << side_.directory << ".log";
-    return *response;
-  }
-
-  struct Progress {
-    uint64_t applied = 0;
-    uint64_t snapshot = 0;
-  };
-  Progress AskProgress() {
-    Progress progress;
-    std::istringstream(Ask("progress")) >> progress.applied >> progress.snapshot;
-    return progress;
-  }
-
-  static void Pause() { absl::SleepFor(absl::Milliseconds(20)); }
-
-  size_t interval_mib() const { return side_.interval_mib; }
-  const std::string& address() const { return address_; }
-  double CpuSeconds() const { return CpuSecondsOfProcess(process_.pid()); }
-  double PeakMib() const { return ReadCounter("status", "VmHWM:") / 1024; }
-  double WrittenMib() const { return ReadCounter("io", "wchar:") / kMib; }
-
- private:
-  std::vector<std::string> Command(int id, const Process* leader) const {
-    return {fs::read_symlink("/proc/self/exe"),
-            "serve",
-            side_.directory,
-            side_.checkpoints ? "1" : "0",
-            absl::StrCat(side_.interval_mib),
-            absl::StrCat(id),
-            address_,
-            leader == nullptr ? address_ : leader->address()};
-  }
-
-  double ReadCounter(const char* file, const std::string& name) const {
-    std::ifstream words(absl::StrCat("/proc/", process_.pid(), "/", file));
-    for (std::string word; words >> word && word != name;) {
-    }
-    double value = 0;
-    CHECK(words >> value) << name;
-    return value;
-  }
-
-  const Side side_;
-  const std::string address_ = FreeAddress();
-  MeasuredProcess process_;
-};
-
-// Names start with the index, and so sort by it.
-fs::path NewestSnapshot(const Side& side) {
-  fs::path newest;
-  for (const fs::path& file : fs::directory_iterator(side.directory / "raft/snapshots")) {
-    if (file.extension() == ".snapshot") newest = std::max(newest, file);
-  }
-  return newest;
-}
 
 // Overwrites random keys. It waits for a snapshot that is due, as a slower load would.
 class Overwrites {
@@ -266,6 +166,25 @@ class Benchmark {
     restart.reached = restart.ratio >= 20;
   }
 
+  void MeasureLagging() {
+    Side unkept = with_;
+    unkept.keeps_log = false;
+    const Joined looping = JoinDuringWrites(unkept, map_mib_);
+    const Joined joined = JoinDuringWrites(with_, map_mib_);
+    AddAgainstNoLog("copies for a new member at 4 MiB/s", "", joined.copies, looping.copies, 1);
+    AddAgainstNoLog("that member's final lag", "entries", joined.lag_entries, looping.lag_entries);
+    AddAgainstNoLog("write rate while it joins", "MiB/s", joined.mib_per_second,
+                    looping.mib_per_second);
+    Below(kMemoryTargetMib + joined.mib_during_copy,
+          Add("leader's peak memory while it joins", "MiB", joined.leader_mib));
+    const Returned copied = ReturnAfterAbsence(unkept, map_mib_);
+    const Returned fed = ReturnAfterAbsence(with_, map_mib_);
+    AddAgainstNoLog("copies after missing half the size", "", fed.copies, copied.copies, 0);
+    Below(kMemoryTargetMib, Add("leader's peak memory in that absence", "MiB", fed.leader_mib));
+    AddAgainstNoLog("bytes written per byte, healthy member", "", fed.healthy_bytes,
+                    copied.healthy_bytes);
+  }
+
   void MeasureCatchUp() {
     const CatchUp ours = RunCatchUp(with_), theirs = RunCatchUp(without_);
     Below(kMemoryTargetMib,
@@ -323,6 +242,16 @@ class Benchmark {
     return result;
   }
 
+  void AddAgainstNoLog(const char* subject, const char* unit, double ours, double theirs,
+                       std::optional<int> target = std::nullopt) {
+    Result& result = Add(subject, unit, ours);
+    result.peer = "no kept log";
+    result.peer_value = theirs;
+    if (!target.has_value()) return;
+    result.target = absl::StrCat("<= ", *target);
+    result.reached = ours <= *target;
+  }
+
   static void Below(double target, Result& result) {
     result.target = absl::StrCat("< ", target);
     result.reached = result.value < target;
@@ -344,10 +273,11 @@ int RunCheckpoints(int argc, char** argv) {
   app.add_option("--directory", directory, "For the data")->check(CLI::ExistingDirectory);
   app.add_option("--output", output)->check(CLI::IsMember({"text", "json"}));
   app.add_flag("--quick", quick, "80 MiB instead of 2 GiB, and one restart instead of three");
-  app.add_option("--part", part,
-                 "Only this part. Run fill, costs and catch-up in that order, with the same "
-                 "--directory. Only catch-up needs a quiet machine")
-      ->check(CLI::IsMember({"tenth", "fill", "costs", "catch-up"}));
+  app.add_option(
+         "--part", part,
+         "Only this part. Run fill, costs, lagging and catch-up in that order, with the same "
+         "--directory. Only catch-up needs a quiet machine")
+      ->check(CLI::IsMember({"tenth", "fill", "costs", "lagging", "catch-up"}));
   CLI11_PARSE(app, argc, argv);
   const fs::path data =
       fs::path(directory) / absl::StrCat("checkpoints.", part.empty() ? getpid() : 0);
@@ -356,21 +286,10 @@ int RunCheckpoints(int argc, char** argv) {
   if (part.empty() || part == "tenth") benchmark.MeasureTenth();
   if (part.empty() || part == "fill") benchmark.MeasureFill();
   if (part.empty() || part == "costs") benchmark.MeasureCosts();
+  if (part.empty() || part == "lagging") benchmark.MeasureLagging();
   if (part.empty() || part == "catch-up") benchmark.MeasureCatchUp();
   if (part.empty() || part == "catch-up") fs::remove_all(data);
   (output == "json" ? PrintJson : PrintText)(benchmark.results(), stdout);
-  return 0;
-}
-
-// The child process. Its arguments come from Process::Command.
-int Serve(const std::vector<std::string>& arguments) {
-  rpc::RaftServerOptions options = {.id = raft::ReplicaId{std::stoull(arguments.at(3))},
-                                    .directory = arguments.at(0),
-                                    .config = ConfigOf(arguments.at(1) == "1")};
-  options.config.snapshot_bytes = std::stoull(arguments.at(2)) << 20;
-  options.peers = {{options.id, arguments.at(4)}, {raft::ReplicaId{1}, arguments.at(5)}};
-  options.join = options.peers.size() > 1;
-  RunLoadedServer(options);
   return 0;
 }
 

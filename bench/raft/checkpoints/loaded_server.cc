@@ -73,6 +73,7 @@ class Load {
     if (verb == "clients" && words >> text) return StartClients(text);
     if (verb == "fill" && words >> first) return Fill(first);
     if (verb == "overwrite" && words >> first) return Overwrite(first);
+    if (verb == "pace" && words >> first >> second) return Pace(first, second);
     if (verb == "join" && words >> first >> second >> text) {
       return Join(first, absl::StrCat("add ", second, " ", text));
     }
@@ -84,7 +85,8 @@ class Load {
     }
     if (verb != "progress") return server_.Handle(line);
     const raft::ReplicaStatus status = server_.replica().Status();
-    return absl::StrCat(status.applied.value, " ", status.node.snapshot_index.value);
+    return absl::StrCat(status.applied.value, " ", status.node.snapshot_index.value, " ",
+                        status.counters.snapshots.received);
   }
 
  private:
@@ -113,6 +115,24 @@ class Load {
       for (uint64_t i = 0; i < kKeysPerMib / kClients; ++i) client.Overwrite(map_mib);
     });
     return "ok";
+  }
+
+  // After a stall, the clients write at full speed until they are on schedule again.
+  std::string Pace(uint64_t map_mib, uint64_t mib_per_second) {
+    pacer_ = {};
+    const uint64_t written = paced_writes_.exchange(0);
+    if (mib_per_second == 0) return absl::StrCat(written / kKeysPerMib);
+    pacer_ = std::jthread([=, this](const std::stop_token& stop) {
+      const absl::Time start = absl::Now();
+      RunClients([&](Client& client, uint64_t first) {
+        for (uint64_t write = first; !stop.stop_requested(); write += kClients, ++paced_writes_) {
+          absl::SleepFor(start + absl::Seconds(write) / (kKeysPerMib * mib_per_second) -
+                         absl::Now());
+          client.Overwrite(map_mib);
+        }
+      });
+    });
+    return absl::StrCat(written / kKeysPerMib);
   }
 
   // A latency counts from the write's scheduled time, so a stall delays every write that it meets.
@@ -157,6 +177,8 @@ class Load {
 
   sqlite_kv::Server& server_;
   std::vector<Client> clients_;
+  std::atomic<uint64_t> paced_writes_ = 0;
+  std::jthread pacer_;
 };
 
 }  // namespace

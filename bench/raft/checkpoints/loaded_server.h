@@ -15,8 +15,10 @@ namespace blixard::bench {
 //   overwrite MIB    writes 1 MiB to random keys of a map of that size
 //   join MIB ID ADDRESS   overwrites 1 MiB/s until the member is a voter and has the log.
 //                    Returns the seconds, and the writes' p99 and longest latency in ms
+//   pace MIB RATE    overwrites RATE MiB/s in the background, until the next "pace". Returns the
+//                    MiB that the previous one has written
 //   learner ID ADDRESS, remove ID   change the members
-//   progress         returns the applied index and the snapshot's index
+//   progress         returns the applied index, the snapshot's index and the snapshots received
 //
 // CHECKs that every write succeeds.
 void RunLoadedServer(const rpc::RaftServerOptions& options);

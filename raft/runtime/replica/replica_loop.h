@@ -175,7 +175,7 @@ class ReplicaLoop {
   void SubmitSnapshot(ApplyTask& task);
   void Handle(SnapshotEvent& event);
   void OnDelivered(const SnapshotEvent& event);
-  void OnFullWanted(Term term);
+  void OnFullWanted(const Message& snapshot);
   void OnCopyEnd(const SnapshotEvent& event);
   void ResumeTransfers(const absl::Status& written);
   void OnWritten(const SnapshotEvent& event);

@@ -115,7 +115,7 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
     case SnapshotEvent::Kind::kNotWritten:
       return OnNotWritten(event);
     case SnapshotEvent::Kind::kFullWanted:
-      return OnFullWanted(event.term);
+      return OnFullWanted(event.message);
     case SnapshotEvent::Kind::kNotSynced:
       return;  // CheckSnapshots has ended the round
     case SnapshotEvent::Kind::kDelivered:
@@ -138,28 +138,28 @@ void ReplicaLoop::OnDelivered(const SnapshotEvent& event) {
   const bool is_delivered = event.status.ok();
   LOG_IF(WARNING, !is_delivered) << "snapshot for replica " << event.peer << ": " << event.status;
   ++(is_delivered ? snapshot_counters_.sent : snapshot_counters_.not_sent);
-  if (event.refused_after_ticks.has_value())
-    copy_backoff_.OnFailure(clock_ticks_, *event.refused_after_ticks, event.status);
+  if (event.is_refused) copy_backoff_.OnRefused(clock_ticks_, event.message, event.status);
   if (snapshot_retries_.OnTransferEnd(event.peer, event.status, node_->last_index()) &&
       (!is_delivered || lagging_.OnDelivered(event.peer)))
     node_->ReportSnapshot(event.peer, is_delivered);
 }
 
 // One full snapshot serves all waiting transfers, also if it was written while they reported.
-void ReplicaLoop::OnFullWanted(Term term) {
-  const bool is_wanted = std::exchange(wants_full_snapshot_, true);
-  const absl::Status backoff = is_wanted ? absl::OkStatus() : copy_backoff_.Check(clock_ticks_);
+void ReplicaLoop::OnFullWanted(const Message& snapshot) {
   const std::optional<SnapshotMeta> newest = snapshots_->newest();
-  if (term != node_->term()) {
+  const absl::Status backoff = copy_backoff_.Check(clock_ticks_, snapshot);
+  if (snapshot.term != node_->term()) {
     ResumeTransfers(absl::AbortedError("the leader's term is over"));
   } else if (newest.has_value() && !newest->is_checkpoint) {
     ResumeTransfers(absl::OkStatus());
-  } else if (!backoff.ok()) {
-    ResumeTransfers(
-        backoff);  // the transfers give up their slots, and the error stays in the status
+  } else if (!backoff.ok() && !wants_full_snapshot_) {
+    // The transfer gives up its slot, and the error stays in the status.
+    snapshot_tasks_.push_back(
+        {.kind = SnapshotTask::Kind::kResume, .message = snapshot, .status = backoff});
     if (view_has_failed_) succession_.OnCopyFailed();
-  } else if (SnapshotIsDue()) {
-    SubmitSnapshot(NewApply());
+  } else {
+    wants_full_snapshot_ = true;
+    if (SnapshotIsDue()) SubmitSnapshot(NewApply());
   }
 }
 

@@ -42,7 +42,7 @@ SnapshotExchange::SnapshotExchange(const Options& options, SnapshotStore& store,
       receiver_(options.transfer, {.cluster = options.cluster, .id = options.self}, store) {}
 
 void SnapshotExchange::Send(SnapshotTask& task, SnapshotEvents& events) {
-  if (task.kind == SnapshotTask::Kind::kResume) return Resume(task.status, events);
+  if (task.kind == SnapshotTask::Kind::kResume) return Resume(task, events);
   if (task.kind == SnapshotTask::Kind::kFeed)
     return events.push_back(SendFromLog(task, *options_.kept_log->history(), transport_));
   const ReplicaId peer = task.message.to;
@@ -67,7 +67,7 @@ bool SnapshotExchange::Start(Sending& sending, const EntryId& last, SnapshotEven
   sending.waits_for_full = (*reader)->meta().is_checkpoint;
   if (sending.waits_for_full) {
     sending.sender = nullptr;
-    events.push_back({.kind = SnapshotEvent::Kind::kFullWanted, .term = sending.message.term});
+    events.push_back({.kind = SnapshotEvent::Kind::kFullWanted, .message = sending.message});
     return true;
   }
   SnapshotTransferOptions transfer = options_.transfer;
@@ -84,9 +84,11 @@ bool SnapshotExchange::Start(Sending& sending, const EntryId& last, SnapshotEven
   return true;
 }
 
-void SnapshotExchange::Resume(const absl::Status& written, SnapshotEvents& events) {
+void SnapshotExchange::Resume(const SnapshotTask& task, SnapshotEvents& events) {
+  const absl::Status& written = task.status;
   for (auto next = sendings_.begin(); next != sendings_.end();) {
     const auto current = next++;
+    if (task.message.to != kNoReplica && task.message.to != current->first) continue;
     if (!std::exchange(current->second.waits_for_full, false) || written.ok()) continue;
     events.push_back(
         {.kind = SnapshotEvent::Kind::kDelivered, .peer = current->first, .status = written});
@@ -166,7 +168,6 @@ void SnapshotExchange::Tick() {
   receiver_.Tick();
   for (auto& [peer, sending] : sendings_) {
     if (sending.sender == nullptr) continue;
-    ++sending.ticks;
     const SnapshotBacklog backlog = BacklogOf(peer);
     if (IsInBacklog(sending.queued_through, backlog)) {
       sending.sender->TickWhileQueued(backlog.dequeued_bytes);
@@ -223,7 +224,8 @@ void SnapshotExchange::EndFinished(SnapshotEvents& events) {
     SnapshotEvent event{.kind = SnapshotEvent::Kind::kDelivered};
     event.peer = sending->first;
     event.status = sender->status();
-    if (sender->is_refused()) event.refused_after_ticks = sending->second.ticks;
+    event.is_refused = sender->is_refused();
+    event.message = sending->second.message;
     if (sender->read_failed()) OnReadError(sender->meta().last, sender->status());
     // The peer may have closed many groups, whose transfers would each hold a slot for a whole
     // timeout. A leader asks again only if it still hears from its follower.

@@ -73,11 +73,10 @@ class SnapshotExchange {
     uint64_t queued_through = 0;  // SnapshotBacklog::enqueued_bytes after its latest chunk
     Message message;              // for the peer's core, once the data are there
     bool waits_for_full = false;
-    uint64_t ticks = 0;  // with a sender
   };
 
   bool Start(Sending& sending, const EntryId& last, SnapshotEvents& events);
-  void Resume(const absl::Status& written, SnapshotEvents& events);
+  void Resume(const SnapshotTask& task, SnapshotEvents& events);
   EntryId ChooseSnapshot(const Message& message) const;
   void StartGranted(SnapshotEvents& events);
   SnapshotBacklog BacklogOf(ReplicaId peer) const;

@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -24,7 +23,8 @@ struct SnapshotTask {
     kSend,    // bring the newest snapshot to message.to, for which the leader sends `message`
     kBegin,   // a leader's `message` tells how the group began: a snapshot without data
     kOpen,    // open the stored snapshot that a leader's `message` announces
-    kResume,  // the full snapshot that transfers wait for is durable, or failed with `status`
+    kResume,  // the full snapshot that transfers wait for is durable, or failed with `status`;
+              // for message.to alone, if that is set
     kFeed,    // send appends like `message`, from its log.index up to its commit at most
   };
   Kind kind = Kind::kWrite;
@@ -50,7 +50,7 @@ struct SnapshotEvent {
     kDelivered,   // to `peer`, or not: `status`
     kReceived,    // what `message` stands for is durable here: step it
     kOpened,      // `opened` is the snapshot that `message` announces
-    kFullWanted,  // a transfer of `term` has found a checkpoint, and waits for a kResume task
+    kFullWanted,  // the transfer of `message` has found a checkpoint, and waits for a kResume task
     kNotSynced,   // the state machine's database failed with `status`, which is final
     kFed,         // a kFeed task has sent up to message.log, or nothing, and ended with `status`
   };
@@ -60,10 +60,8 @@ struct SnapshotEvent {
   Message message = {};
   absl::Status status = absl::OkStatus();
   OpenedSnapshot opened = {};
-  Term term = {};
   bool view_failed = false;  // kNotWritten: the error is the state machine's, and not the disk's
-  // kDelivered: the peer has refused the snapshot, after a transfer of so many ticks.
-  std::optional<uint64_t> refused_after_ticks = std::nullopt;
+  bool is_refused = false;   // kDelivered: by the peer, which was to get `message`
 };
 
 using SnapshotTasks = std::vector<SnapshotTask>;

@@ -100,6 +100,17 @@ TEST_F(DatabaseCopyTest, RefusedCopyIsNotWrittenAgainForTenTimesAsLong) {
   EXPECT_TRUE(group_.CatchesUp(3));
 }
 
+TEST_F(DatabaseCopyTest, OneMembersRefusalDoesNotDelayAnother) {
+  LeaveFree(3, kCopyBytes);
+  MakeASlowAttempt();
+  group_.Write(64);
+  group_.Start(4);
+  group_.Change({.type = MemberChangeType::kAddLearner, .id = ReplicaId{4}});
+  group_.Tick(kAttemptTicks);
+  EXPECT_EQ(group_.CountSnapshots(4), 1U);
+  EXPECT_EQ(leader_.database.frozen, 2);
+}
+
 TEST_F(DatabaseCopyTest, KeptLogYieldsToACopyOnlyIfThatThenFits) {
   group_.config.prefers_log = true;
   group_.Kill(1);
