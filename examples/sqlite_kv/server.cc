@@ -54,12 +54,12 @@ std::string DescribeOutcome(const raft::SessionOutcome& outcome) {
 raft::ReplicaConfig DefaultConfig() {
   raft::ReplicaConfig config;
   config.checkpoints = true;
+  config.prefers_log = true;  // a reboot must not cost a copy of the database
   config.async_tasks = true;  // a transaction may wait for the disk, and heartbeats must not
   config.max_request_bytes = 16 << 10;
   // Checkpoints are cheap, and a restart reads the log of the last two.
   config.snapshot_bytes = 16 << 20;
-  config.snapshot_entries = 20'000;      // even the smallest entry adds pages to SQLite's WAL
-  config.max_retained_bytes = 64 << 20;  // must cover the writes while a new member catches up
+  config.snapshot_entries = 20'000;  // even the smallest entry adds pages to SQLite's WAL
   return config;
 }
 
