@@ -12,6 +12,7 @@
 #include "raft/runtime/snapshot_stream.h"
 #include "raft/storage/directory_path.h"
 #include "raft/storage/founding_mark_file.h"
+#include "raft/storage/restored_log.h"
 #include "raft/storage/snapshot_store.h"
 #include "rpc/backup/backup_file.h"
 #include "rpc/net/host_port.h"
@@ -75,19 +76,6 @@ raft::Configuration ConfigurationOf(const RestoreOptions& options, uint32_t leve
   return configuration;
 }
 
-// Leaves room below 2^53, up to which JSON numbers are exact.
-constexpr uint64_t kMaxFirstIndex = uint64_t{1} << 52;
-
-// A watch position is a bare log index, so the restored log must start after every index that any
-// earlier cluster has used, including an earlier restore of the same backup. The wall clock in
-// units of 10 us guarantees that for clusters that average fewer than 100,000 entries a second. If
-// the clock is behind the backup, a fixed gap has to do.
-raft::LogIndex FirstIndex(raft::LogIndex backup, absl::Time now) {
-  constexpr uint64_t kGap = uint64_t{1} << 40;
-  const auto by_clock = static_cast<uint64_t>(absl::ToUnixMicros(now) / 10);
-  return {by_clock > backup.value ? by_clock : backup.value + kGap};
-}
-
 absl::Status Validate(const RestoreOptions& options) {
   if (options.directory.empty()) {
     return absl::InvalidArgumentError("a target directory is required");
@@ -141,12 +129,12 @@ absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
                      " and so no agents; restore it without --hold"));
   }
   BackupSummary summary = Summarize(*state, (*reader)->bytes());
-  state->applied = FirstIndex(state->applied, options.time);
-  if (state->applied.value > kMaxFirstIndex) {
-    return absl::InvalidArgumentError(absl::StrCat("cannot restore at log index ",
-                                                   state->applied.value, ", which exceeds ",
-                                                   kMaxFirstIndex, "; check the system clock"));
-  }
+  // A watch position is a bare log index, and a former replica's log must not pass for a
+  // continuation of this one. So no index or term of an earlier cluster may be used again.
+  const absl::StatusOr<raft::EntryId> start =
+      raft::ComputeRestoredStart({.term = {}, .index = state->applied}, options.time);
+  if (!start.ok()) return start.status();
+  state->applied = start->index;
 
   using scheduler::lifecycle::RestoreMode;
   scheduler::lifecycle::PrepareRestoredState(
@@ -166,12 +154,8 @@ absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
     return absl::FailedPreconditionError(absl::StrCat(
         options.directory, " already holds a replica's data; restore to an empty directory"));
   }
-  // Groups of before, with an identity or without: their terms are elections, or earlier seconds.
-  // So a log that one of their replicas still has never passes for one that goes on from here.
-  const raft::Term term{static_cast<uint64_t>(absl::ToUnixSeconds(options.time))};
   const raft::SnapshotMeta meta = {
-      .last = {.term = term, .index = state->applied},
-      .configuration = ConfigurationOf(options, state->cluster->level())};
+      .last = *start, .configuration = ConfigurationOf(options, state->cluster->level())};
   const auto writer = (*store)->Create(meta);
   if (!writer.ok()) return writer.status();
   WriterSink sink(**writer);
