@@ -13,6 +13,7 @@
 #define BLIXARD_RAFT_RUNTIME_DURABLE_STATE_MACHINE_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -51,6 +52,7 @@ class OutcomeRecord final : public OutcomeSink {
 class DurableStateMachine : public StateMachine {
  public:
   // Returns the ID that the latest Execute or RestoreDatabase stored, or {} for a new database.
+  // It should fail for a database that has rows but no ID, because new members may never get them.
   virtual absl::StatusOr<EntryId> ReadLastEntry() = 0;
 
   // Applies an entry as StateMachine::Apply would, in one transaction that needs no sync. That
@@ -88,7 +90,8 @@ class DurableStateMachine : public StateMachine {
   std::optional<EntryId> last_entry_;  // of the database, once it is opened
   // Set around Freeze and Restore, which reach this class through the embedder's wrappers.
   std::optional<SnapshotMeta> snapshot_;
-  OutcomeRecord record_;  // reuses its capacity
+  uint64_t former_clients_ = 0;  // set around the Freeze that founds a group
+  OutcomeRecord record_;         // reuses its capacity
 };
 
 }  // namespace blixard::raft

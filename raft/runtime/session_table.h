@@ -55,6 +55,8 @@ class SessionTable {
   // Makes a session under an id that no other had or will have; evicts one if there is no room.
   // `at`, here and below: the entry being applied, never one before an earlier one (CHECKed).
   ClientId Register(LogIndex at);
+  // Register will return only IDs above `count`.
+  void SkipClients(uint64_t count);
 
   // What is to be done with a request, whose id DecodeSessionRequest gave. Whoever is found counts
   // as used.

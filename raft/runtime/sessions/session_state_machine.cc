@@ -15,6 +15,7 @@
 #include "raft/core/checksum.h"
 #include "raft/runtime/pass_through_planner.h"
 #include "raft/runtime/sessions/entry_time.h"
+#include "raft/runtime/snapshots/snapshot_access.h"
 
 namespace blixard::raft {
 namespace {
@@ -320,6 +321,7 @@ void SessionStateMachine::Answer(size_t position, const SessionOutcome& outcome,
 }
 
 std::unique_ptr<StateView> SessionStateMachine::Freeze() {
+  sessions_.SkipClients(SnapshotAccess::CountFormerClients(inner_));
   std::string table = sessions_.Encode();
   std::optional<RememberedImage> remembered;
   if (remembered_.has_value()) remembered = remembered_->Freeze();

@@ -47,6 +47,8 @@ ClientId SessionTable::Register(LogIndex at) {
   return AddSession(ClientId{++registered_}, at).client;
 }
 
+void SessionTable::SkipClients(uint64_t count) { registered_ = std::max(registered_, count); }
+
 SessionTable::Session& SessionTable::AddSession(ClientId client, LogIndex at) {
   const Row row = TakeRow();
   rows_[row] = {.client = client, .last_use = {}, .highest = {}};

@@ -29,6 +29,21 @@ std::unique_ptr<StateView> SnapshotAccess::Freeze(StateMachine& machine,
   return machine.Freeze();
 }
 
+// The first index comes from the clock, so it exceeds the client IDs of earlier groups too.
+std::unique_ptr<StateView> SnapshotAccess::FreezeForFounding(StateMachine& machine,
+                                                             const SnapshotMeta& checkpoint) {
+  machine.SetLevel(checkpoint.configuration.feature_level);
+  machine.AsDurable()->former_clients_ = checkpoint.last.index.value;
+  std::unique_ptr<StateView> view = Freeze(machine, checkpoint);
+  machine.AsDurable()->former_clients_ = 0;
+  return view;
+}
+
+uint64_t SnapshotAccess::CountFormerClients(StateMachine& machine) {
+  const DurableStateMachine* const database = machine.AsDurable();
+  return database == nullptr ? 0 : database->former_clients_;
+}
+
 absl::Status SnapshotAccess::Restore(StateMachine& machine, const SnapshotMeta& snapshot,
                                      SnapshotSource& source) {
   if (DurableStateMachine* const database = machine.AsDurable()) database->snapshot_ = snapshot;

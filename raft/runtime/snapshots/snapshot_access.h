@@ -3,6 +3,7 @@
 #ifndef BLIXARD_RAFT_RUNTIME_SNAPSHOTS_SNAPSHOT_ACCESS_H_
 #define BLIXARD_RAFT_RUNTIME_SNAPSHOTS_SNAPSHOT_ACCESS_H_
 
+#include <cstdint>
 #include <memory>
 
 #include "absl/status/status.h"
@@ -24,6 +25,12 @@ class SnapshotAccess {
 
   // `snapshot.last` was applied last. For a full snapshot, replay must be complete (CHECKed).
   static std::unique_ptr<StateView> Freeze(StateMachine& machine, const SnapshotMeta& snapshot);
+
+  // As Freeze, for the first checkpoint of a new group. It also sets the checkpoint's level.
+  static std::unique_ptr<StateView> FreezeForFounding(StateMachine& machine,
+                                                      const SnapshotMeta& checkpoint);
+  // During FreezeForFounding, how many client IDs earlier groups may have used. Otherwise 0.
+  static uint64_t CountFormerClients(StateMachine& machine);
 
   // Keeps the database for a checkpoint, and for a full snapshot that it has already reached.
   // kDataLoss: the database does not match the checkpoint's mark.

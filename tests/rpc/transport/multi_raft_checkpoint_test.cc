@@ -5,6 +5,8 @@
 #include <map>
 
 #include "raft/runtime/blocking_calls.h"
+#include "raft/runtime/found_group.h"
+#include "raft/storage/posix_file.h"
 #include "rpc/transport/multi_raft.h"
 #include "tests/raft/runtime/durable_counter.h"
 #include "tests/rpc/transport/group_fixture.h"
@@ -76,6 +78,37 @@ TEST_F(MultiRaftCheckpointTest, BusyGroupsGetANewMemberAndReopen) {
     EXPECT_EQ(database.count(), count + 1);
     Await([&] { return DatabaseOf(2, group).count() == count + 1; });
   }
+}
+
+TEST_F(MultiRaftCheckpointTest, FoundedGroupGetsANewMemberBesideTheFormerOne) {
+  StartAll(2);
+  config_.checkpoints = true;
+  ASSERT_EQ(Open(1, 1), absl::OkStatus());
+  WriteTo(1);
+  DatabaseOf(2, 2).rows = DatabaseOf(1, 1).Get(&raft::CounterDatabase::rows);
+  const uint64_t count = DatabaseOf(2, 2).count();
+  raft::PosixFileSystem files;
+  const raft::ClusterId founded{2};
+  ASSERT_EQ(
+      raft::FoundGroup(
+          files, {.cluster = founded, .id = raft::ReplicaId{2}, .directory = Path(2, founded)},
+          counters_.emplace_back(DatabaseOf(2, 2))),
+      absl::OkStatus());
+  ASSERT_EQ(Open(2, 2), absl::OkStatus());
+  Restart(2);
+  ASSERT_EQ(Open(2, 2, &MultiRaft::ReopenGroup), absl::OkStatus());
+
+  config_.id = raft::ReplicaId{1};
+  ASSERT_EQ(hosts_[1]
+                ->AddGroup(config_, {.directory = Path(1, founded), .reserve_bytes = 0},
+                           {.state_machine = counters_.emplace_back(DatabaseOf(1, 2))}, nullptr)
+                .status(),
+            absl::OkStatus());
+  Await([&] { return raft::ProposeAndWait(*At(2, founded), "+").ok(); });
+  ASSERT_EQ(raft::ChangeMembersAndWait(*At(2, founded), {.changes = {{kAddLearner, config_.id}}}),
+            absl::OkStatus());
+  Await([&] { return DatabaseOf(1, 2).count() == count + 1; });
+  EXPECT_EQ(DatabaseOf(1, 1).count(), count);
 }
 
 }  // namespace
