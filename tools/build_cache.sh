@@ -11,10 +11,10 @@ build_cache_mib=20480
 # package, and then has a second line.
 dependency_versions() {
   local package probe module version
-  blixard_packages all | cut -d' ' -f1 | xargs dpkg-query -W -f='${Package} ${Version}\n' 2>/dev/null |
+  blixard_packages outside | cut -d' ' -f1 | xargs dpkg-query -W -f='${Package} ${Version}\n' 2>/dev/null |
     awk 'NF == 2' || true
   [ -n "${PKG_CONFIG_PATH:-}" ] || ! is_supported_debian || return 0
-  blixard_packages all | while read -r package probe _; do
+  blixard_packages outside | while read -r package probe _; do
     case $probe in
       module:*) module=${probe#*:} ;;
       header:glog/*) module=libglog ;;

@@ -1,14 +1,14 @@
 # shellcheck shell=bash
 # The project's dependencies. Sourced by the commands in tools/.
-#   ensure_packages install|refuse [programs|clang|agent|vms|browser|all|test|chaos|lint]
+#   ensure_packages install|refuse [programs|clang|agent|vms|browser|all|outside|test|chaos|lint]
 # Installs missing packages on Debian 12 and 13, unless told to refuse. On other systems it only checks. "programs" is
 # the subset that blixardd and blixardctl need, "agent" adds what blixard-agent needs, and "vms" also libvirtd and QEMU.
-# "clang" adds only the tests' compiler and linker to "programs".
+# "clang" adds only the tests' compiler and linker to "programs", and "outside" adds RocksDB to "all".
 # Writes to standard error; exits with 2 if something is still missing.
 # shellcheck source=tools/search_paths.sh
 . "$(dirname "${BASH_SOURCE[0]}")/search_paths.sh"
 
-# blixard_packages [programs|clang|agent|vms|browser|all|test|chaos|lint]
+# blixard_packages [programs|clang|agent|vms|browser|all|outside|test|chaos|lint]
 # Prints: Debian package, how to detect it elsewhere (see is_available), purpose.
 blixard_packages() {
   cat <<'LIST'
@@ -45,11 +45,11 @@ LIST
   [[ ${1:-all} == @(programs|clang) ]] || cat <<'LIST'
 libvirt-dev              module:libvirt              the node agent
 LIST
-  [[ ${1:-all} != @(clang|all|test|chaos|lint) ]] || cat <<'LIST'
+  [[ ${1:-all} != @(clang|all|outside|test|chaos|lint) ]] || cat <<'LIST'
 clang-19                 program:clang-19            compiler for the demo, tests and sanitizers
 lld-19                   -                           linker for clang
 LIST
-  [[ ${1:-all} != @(all|test|chaos|lint) ]] || cat <<'LIST'
+  [[ ${1:-all} != @(all|outside|test|chaos|lint) ]] || cat <<'LIST'
 libclang-rt-19-dev       -                           sanitizer runtimes and libFuzzer
 llvm-19                  -                           symbols in sanitizer reports
 libzstd-dev              module:libzstd              compression of cold cache values
@@ -93,6 +93,9 @@ flake8                   program:flake8              tools/lint
 mypy                     program:mypy                tools/lint
 python3-cryptography     python:cryptography         types for mypy
 LIST
+  [[ ${1:-all} != @(outside|lint) ]] || cat <<'LIST'
+librocksdb-dev           module:rocksdb              examples/rocksdb_kv
+LIST
   [ "${1:-all}" != browser ] || cat <<'LIST'
 chromium                 program:chromium            tests of the dashboard
 chromium-driver          program:chromedriver        tests of the dashboard
@@ -134,9 +137,9 @@ is_available() {
 has_clang() { [[ $(clang-19 -print-prog-name=ld.lld 2>/dev/null) == /* ]]; }
 
 # The pkg-config modules in the list.
-blixard_modules() { blixard_packages all | sed -n 's/.* module:\([^ ]*\).*/\1/p'; }
+blixard_modules() { blixard_packages outside | sed -n 's/.* module:\([^ ]*\).*/\1/p'; }
 
-# missing_packages programs|clang|agent|vms|browser|all|test|chaos|lint   prints the rows that this system lacks.
+# missing_packages SET   prints the rows of blixard_packages SET that this system lacks.
 missing_packages() {
   local package probe purpose debian=yes headers=
   is_supported_debian || { debian=no; headers=$(blixard_modules | header_search_path); }

@@ -88,6 +88,13 @@ absl::Status Connection::SyncFile() {
   return Check(code == SQLITE_OK ? file->pMethods->xSync(file, SQLITE_SYNC_NORMAL) : code);
 }
 
+// Only recent versions of SQLite sync the copy themselves.
+absl::Status Connection::CopyInto(const std::string& path) {
+  if (absl::Status copied = Run("VACUUM INTO CAST(? AS TEXT)", {path}); !copied.ok()) return copied;
+  const absl::StatusOr<std::unique_ptr<Connection>> copy = Open(path);
+  return copy.ok() ? (*copy)->SyncFile() : copy.status();
+}
+
 absl::Status Connection::Check(int code) const {
   if (code == SQLITE_OK) return absl::OkStatus();
   const bool has_details = sqlite3_errcode(handle_) == code;

@@ -55,6 +55,9 @@ class Connection {
   // Syncs the main file, but not the WAL.
   absl::Status SyncFile();
 
+  // Creates a durable copy of one state of the database, as a single file. Not in a transaction.
+  absl::Status CopyInto(const std::string& path);
+
  private:
   explicit Connection(const std::string& path) : path_(path) {}
   absl::Status Check(int code) const;

@@ -94,13 +94,22 @@ absl::Status Database::CheckpointAndCommit(Body body) {
   });
 }
 
+// It waits for WriteBulk, because outside WAL mode a reader would block that commit.
 absl::StatusOr<std::unique_ptr<Connection>> Database::OpenReader() {
+  const std::lock_guard lock(writer_mutex_);
   absl::StatusOr<std::unique_ptr<Connection>> reader = Connection::Open(path_);
   if (!reader.ok()) return reader;
   // The first read, not BEGIN, fixes what a transaction sees.
   const absl::Status begun = (*reader)->RunScript("BEGIN; SELECT count FROM touches");
   if (!begun.ok()) return begun;
   return reader;
+}
+
+// After its transaction, the connection still keeps WriteBulk from leaving WAL mode.
+absl::Status Database::BackUp(const std::string& path) {
+  const absl::StatusOr<std::unique_ptr<Connection>> reader = OpenReader();
+  const absl::Status ended = reader.ok() ? (*reader)->RunScript("COMMIT") : reader.status();
+  return ended.ok() ? (*reader)->CopyInto(path) : ended;
 }
 
 }  // namespace blixard::sqlite_kv

@@ -44,6 +44,9 @@ class Database {
   // Returns a reader: a connection that keeps seeing the current state until it is destroyed.
   absl::StatusOr<std::unique_ptr<Connection>> OpenReader();
 
+  // Creates a durable copy of one state at `path`. Other calls go on meanwhile, as beside a reader.
+  absl::Status BackUp(const std::string& path);
+
  private:
   Database(const std::string& path, std::unique_ptr<Connection> writer)
       : path_(path), writer_(std::move(writer)) {}

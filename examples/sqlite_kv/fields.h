@@ -1,48 +1,25 @@
-// A snapshot's stream as a list of fields, each a little-endian 32-bit length and its bytes. A
-// CRC32C of all that ends it.
+// The map's snapshot as a list of fields, each a little-endian 32-bit length and its bytes. They
+// are the format's name, each key and its value, and an empty key. A CRC32C of all that ends it.
 #ifndef BLIXARD_EXAMPLES_SQLITE_KV_FIELDS_H_
 #define BLIXARD_EXAMPLES_SQLITE_KV_FIELDS_H_
 
-#include <cstdint>
-#include <string>
-
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "absl/types/span.h"
 #include "raft/runtime/snapshot_stream.h"
 
 namespace blixard::sqlite_kv {
 
-// Returns the sink's errors.
-class FieldWriter {
- public:
-  explicit FieldWriter(raft::SnapshotSink& sink) : sink_(sink) {}
-  absl::Status Write(absl::string_view field);
-  absl::Status Finish();
+using RowCallback = absl::FunctionRef<absl::Status(absl::string_view key, absl::string_view value)>;
 
- private:
-  absl::Status WriteNumber(uint32_t number);
-  absl::Status WriteBytes(absl::string_view bytes);
+// `scan` passes each row to its callback, in the order of the keys. That gives the same bytes on
+// every replica, which the database's files would not. Returns the errors of `scan` and the sink,
+// and kFailedPrecondition for an imported row that ReadMap could not read.
+absl::Status WriteMap(raft::SnapshotSink& sink, absl::FunctionRef<absl::Status(RowCallback)> scan);
 
-  raft::SnapshotSink& sink_;
-  uint32_t checksum_ = 0;
-};
-
-// Returns the source's errors, and kDataLoss for a stream that is cut or damaged. Fields are
-// unverified until Finish has succeeded.
-class FieldReader {
- public:
-  explicit FieldReader(raft::SnapshotSource& source) : source_(source) {}
-  absl::Status Read(std::string& field);
-  absl::Status Finish();
-
- private:
-  absl::Status ReadNumber(uint32_t& number);
-  absl::Status ReadExactly(absl::Span<char> into);
-
-  raft::SnapshotSource& source_;
-  uint32_t checksum_ = 0;
-};
+// Returns the errors of the source and `on_row`, and kDataLoss for a stream that is cut or damaged.
+// The rows are unverified until it has succeeded.
+absl::Status ReadMap(raft::SnapshotSource& source, RowCallback on_row);
 
 }  // namespace blixard::sqlite_kv
 

@@ -1,16 +1,17 @@
 #include "examples/sqlite_kv/server.h"
 
 #include <cstdint>
-#include <cstdio>
+#include <filesystem>
 #include <optional>
+#include <system_error>
 
 #include "absl/status/status.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "examples/sqlite_kv/commands.h"
+#include "examples/sqlite_kv/database_files.h"
 #include "raft/runtime/blocking_calls.h"
-#include "raft/storage/directory_path.h"
-#include "raft/storage/posix_file.h"
 
 namespace blixard::sqlite_kv {
 namespace {
@@ -19,11 +20,31 @@ constexpr absl::Duration kTimeout = absl::Seconds(5);
 
 // Without checkpoints, Raft rebuilds the state at every start. That database has another name, so
 // that one start with the wrong flag cannot delete the only copy of the state.
-absl::StatusOr<std::unique_ptr<Store>> OpenStore(const std::string& directory, bool checkpoints) {
-  if (checkpoints) return Store::Open(directory + "/map.sqlite");
-  const std::string path = directory + "/scratch.sqlite";
-  for (const char* suffix : {"-journal", "-wal", "-shm", ""}) std::remove((path + suffix).c_str());
+absl::StatusOr<std::unique_ptr<Store>> OpenStore(const DataDirectory& directory, bool checkpoints) {
+  // Otherwise, a replica whose restore had not yet written anything could found an empty group.
+  const std::string unfinished = UnfinishedPath(directory.database());
+  if (std::error_code error; std::filesystem::exists(unfinished, error)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("a restore was interrupted; repeat it, or delete ", unfinished));
+  }
+  if (checkpoints) return Store::Open(directory.database());
+  const std::string path = absl::StrCat(directory.path, "/scratch.", Store::kEngine);
+  if (absl::Status deleted = DeleteDatabase(path); !deleted.ok()) return deleted;
   return Store::Open(path);
+}
+
+// Replaces nothing, since the name could be that of a replica's database.
+absl::Status WriteBackup(Store& store, const std::filesystem::path& file) {
+  std::error_code error;
+  const std::string path = std::filesystem::absolute(file, error);
+  if (error) return absl::InternalError(error.message());
+  return WithTemporaryPath(path, [&](const std::string& copy) {
+    if (std::filesystem::exists(std::filesystem::symlink_status(path, error))) {
+      return absl::AlreadyExistsError(path + " already exists");
+    }
+    const absl::Status copied = store.BackUp(copy);
+    return copied.ok() ? RenameDatabase({.from = copy, .to = path}) : copied;
+  });
 }
 
 std::string DescribeFailure(const absl::Status& status) {
@@ -69,19 +90,13 @@ void TurnOffCheckpoints(raft::ReplicaConfig& config) {
 }
 
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(rpc::RaftServerOptions options) {
-  if (options.directory.empty()) return absl::InvalidArgumentError("directory: required");
-  raft::PosixFileSystem files;
-  // SQLite would read a relative path that starts with "file:" as a URI.
-  const absl::StatusOr<std::string> directory = files.AbsolutePath(options.directory);
+  absl::StatusOr<DataDirectory> directory = DataDirectory::Lock(options.directory);
   if (!directory.ok()) return directory.status();
-  if (absl::Status made = raft::MakeDirectories(files, *directory); !made.ok()) return made;
-  auto lock = files.LockDirectory(*directory);
-  if (!lock.ok()) return lock.status();
   auto store = OpenStore(*directory, options.config.checkpoints);
   if (!store.ok()) return store.status();
 
-  std::unique_ptr<Server> server(new Server(*std::move(lock), *std::move(store)));
-  options.directory = *directory + "/raft";
+  std::unique_ptr<Server> server(new Server(std::move(directory->lock), *std::move(store)));
+  options.directory = directory->raft_directory();
   options.planner = &server->planner_;
   auto started = rpc::RaftServer::Start(std::move(options), server->sessions_);
   if (!started.ok()) return started.status();
@@ -94,13 +109,15 @@ std::string Server::Handle(absl::string_view request) {
   if (request == "leader") return absl::StrCat("ok ", static_cast<uint64_t>(replica().leader()));
   const auto [first, rest] = SplitFirstWord(request);
   if (first == "get") return Get(rest);
+  if (first == "backup") return BackUp(rest);
   if (first == "add") return AddMember(rest);
 
   const auto [second, command] = SplitFirstWord(rest);
   uint64_t client = 0, sequence = 0;
   if (!absl::SimpleAtoi(first, &client) || !absl::SimpleAtoi(second, &sequence) || client == 0 ||
       sequence == 0 || sequence > raft::kMaxRequestSequence.value) {
-    return "error: want register, CLIENT SEQUENCE COMMAND, get KEY, add ID ADDRESS or leader";
+    return "error: want register, CLIENT SEQUENCE COMMAND, get KEY, backup FILE, add ID ADDRESS or "
+           "leader";
   }
   return Propose({.id = raft::RequestId{raft::ClientId{client}, {sequence}}, .payload = command});
 }
@@ -121,6 +138,15 @@ std::string Server::Get(absl::string_view key) {
   const absl::StatusOr<std::optional<std::string>> value = store_->Get(key);
   if (!value.ok()) return DescribeFailure(value.status());
   return value->has_value() ? "ok " + **value : "not found";
+}
+
+// A follower can be stale. After the wait, it has every write that was acknowledged before.
+std::string Server::BackUp(absl::string_view file) {
+  if (file.empty() || file.back() == '/') return "error: want backup FILE";
+  const absl::Status readable = raft::AwaitReadable(replica(), kTimeout);
+  if (!readable.ok()) return DescribeFailure(readable);
+  const absl::Status written = WriteBackup(*store_, std::string(file));
+  return written.ok() ? "ok" : absl::StrCat("error: ", written.message());
 }
 
 // The member is a learner until it has caught up. Safe to retry.

@@ -31,7 +31,7 @@ class Server {
   // `options.directory` gets the database, and Raft's files in raft/.
   static absl::StatusOr<std::unique_ptr<Server>> Start(rpc::RaftServerOptions options);
 
-  // Returns the response to a request, as `sqlite_kv --help` describes them.
+  // Returns the response to a request, as --help describes them.
   std::string Handle(absl::string_view request);
 
   // The same for a registration or a command of the Store, also with retry terms.
@@ -44,6 +44,7 @@ class Server {
       : lock_(std::move(lock)), store_(std::move(store)) {}
 
   std::string Get(absl::string_view key);
+  std::string BackUp(absl::string_view file);
   std::string AddMember(absl::string_view arguments);
 
   const std::unique_ptr<raft::DirectoryLock> lock_;

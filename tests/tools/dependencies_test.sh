@@ -82,4 +82,4 @@ expect 0 'build --define=version_clang-19=* build:clang --action_env=*' \
 
 # Every package that a system library names is a known dependency.
 grep -oP 'packages = \[\K[^]]*' third_party/system/BUILD.bazel | tr -d '" ' | tr , '\n' | sort -u >"$TEST_TMPDIR/named"
-expect 0 '' comm -23 "$TEST_TMPDIR/named" <(blixard_packages all | cut -d' ' -f1 | sort)
+expect 0 '' comm -23 "$TEST_TMPDIR/named" <(blixard_packages outside | cut -d' ' -f1 | sort)

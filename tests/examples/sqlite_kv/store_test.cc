@@ -1,29 +1,24 @@
-// The state machine of examples/sqlite_kv, on real SQLite and without a replica.
+// How the store of examples/sqlite_kv uses SQLite: its syncs, its WAL and its locks.
 #include "examples/sqlite_kv/store.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 
-#include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <future>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
-#include "memory_optimization/split_mix.h"
-#include "raft/runtime/pass_through_planner.h"
-#include "raft/runtime/snapshots/snapshot_access.h"
-#include "raft/testing/state_machine_checker.h"
+#include "examples/sqlite_kv/connection.h"
+#include "tests/examples/sqlite_kv/store_fixture.h"
 #include "tests/examples/sqlite_kv/sync_observer.h"
 #include "tests/raft/storage/status_matchers.h"
-#include "tests/raft/storage/volatile_directory.h"
-#include "tests/seed.h"
 
 namespace blixard::sqlite_kv {
 namespace {
@@ -35,73 +30,15 @@ using ::testing::_;
 using ::testing::Contains;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
-using ::testing::StartsWith;
 
-struct Stream final : raft::SnapshotSink, raft::SnapshotSource {
-  explicit Stream(std::string content = "") : bytes(std::move(content)) {}
-
-  absl::Status Write(absl::string_view more) override {
-    absl::StrAppend(&bytes, more);
-    return absl::OkStatus();
-  }
-  absl::StatusOr<size_t> Read(absl::Span<char> into) override {
-    const size_t size = bytes.copy(into.data(), std::min<size_t>(into.size(), 1000), position);
-    position += size;
-    return size;
-  }
-
-  std::string bytes;
-  size_t position = 0;
-};
-
-struct LastOutcome final : raft::OutcomeSink {
-  void Set(size_t, absl::string_view outcome) override { text = std::string(outcome); }
-  void StopReplica(const absl::Status& error) override { text = "stopped: " + error.ToString(); }
-
-  std::string text;
-};
-
-std::string BytesOf(raft::StateView& view) {
-  Stream stream;
-  EXPECT_THAT(view.WriteTo(stream), IsOk());
-  return stream.bytes;
-}
-
-class SqliteStoreTest : public ::testing::Test {
+class SqliteStoreTest : public StoreFixture {
  protected:
-  SqliteStoreTest() { Open("map"); }
-
-  std::string PathOf(const std::string& name) const { return directory_.path() + "/" + name; }
-
-  void Open(const std::string& name) {
-    store_ = Store::Open(PathOf(name)).value();
-    last_ = raft::SnapshotAccess::Open(*store_, /*checkpoints=*/true).value().index;
+  SqliteStoreTest() {
+    Open("map");
     synced_.clear();
   }
+  ~SqliteStoreTest() override { store_ = nullptr; }  // before the observer
 
-  std::string Apply(absl::string_view command) {
-    std::string payload;
-    raft::AppendPassThroughRequest(command, payload);
-    LastOutcome outcome;
-    last_ = last_ + 1;
-    store_->Apply({.term = {1}, .index = last_}, payload, outcome);
-    return outcome.text;
-  }
-
-  // Each value is new, because SQLite skips pages that stay the same.
-  void PutPages(int count) {
-    for (int i = 0; i < count; ++i) {
-      const std::string value(4096, static_cast<char>('a' + (last_.value % 23)));
-      ASSERT_EQ(Apply(absl::StrCat("put key", i, " ", value)), "ok");
-    }
-  }
-
-  absl::Status Install(const std::string& bytes) {
-    Stream stream(bytes);
-    return store_->RestoreDatabase({.term = {7}, .index = {9000}}, stream);
-  }
-
-  std::string Get(absl::string_view key) { return store_->Get(key).value().value_or("missing"); }
   uintmax_t WalBytes() const { return fs::file_size(PathOf("map-wal")); }
 
   // Keeps a copy of what each sync has made durable.
@@ -121,33 +58,13 @@ class SqliteStoreTest : public ::testing::Test {
     Open("survivor");
   }
 
-  VolatileDirectory directory_;
   std::vector<std::string> synced_;  // names of files
   std::function<bool(const std::string&)> on_sync_;
   SyncObserver observer_{[this](const std::string& path) {
     synced_.push_back(fs::path(path).filename());
     return !on_sync_ || on_sync_(path);
   }};
-  std::unique_ptr<Store> store_;
-  raft::LogIndex last_;
 };
-
-TEST_F(SqliteStoreTest, BadCommandsAreOutcomesAndChangeNothing) {
-  EXPECT_EQ(Apply("put text two words"), "ok");
-  EXPECT_EQ(Apply("put empty"), "ok");
-  EXPECT_EQ(Apply("put large 9223372036854775806"), "ok");
-  EXPECT_EQ(Apply("increment large"), "ok 9223372036854775807");
-  EXPECT_EQ(Apply("increment new"), "ok 1");
-  const std::string before = BytesOf(*store_->FreezeDatabase());
-  for (const char* bad : {"", "put", "put  value", "increment", "increment new 2", "delete text",
-                          "increment text", "increment empty", "increment large"}) {
-    EXPECT_THAT(Apply(bad), StartsWith("error: ")) << bad;
-  }
-  EXPECT_EQ(BytesOf(*store_->FreezeDatabase()), before);
-  EXPECT_EQ(Get("text"), "two words");
-  EXPECT_EQ(Get("empty"), "");
-  EXPECT_EQ(Get("other"), "missing");
-}
 
 TEST_F(SqliteStoreTest, ExecuteNeverSyncs) {
   const std::string snapshot = BytesOf(*store_->FreezeDatabase());
@@ -210,13 +127,6 @@ TEST_F(SqliteStoreTest, SyncKeepsWhatTheWalHeldBeforeItStartedOver) {
   EXPECT_EQ(Get("key9"), value);
 }
 
-TEST_F(SqliteStoreTest, SyncPrunesOutcomes) {
-  PutPages(3);
-  ASSERT_THAT(store_->Sync(raft::LogIndex{2}), IsOk());
-  EXPECT_THAT(store_->ReadOutcomes(raft::LogIndex{2}), StatusIs(absl::StatusCode::kNotFound, _));
-  EXPECT_THAT(store_->ReadOutcomes(raft::LogIndex{3}), IsOk());
-}
-
 TEST_F(SqliteStoreTest, FailedSyncIsNotForgotten) {
   PutPages(1);
   on_sync_ = [](const std::string&) { return false; };
@@ -267,57 +177,61 @@ TEST_F(SqliteStoreTest, InstallReplacesEverythingAndLeavesNoLargeWal) {
   EXPECT_EQ(BytesOf(*store_->FreezeDatabase()), snapshot);
 }
 
-TEST_F(SqliteStoreTest, CutOrDamagedSnapshotChangesNothing) {
-  Apply("put b 1");
-  Apply("put c 22");
-  const std::string good = BytesOf(*store_->FreezeDatabase());
-  Apply("put a kept");
-  const std::string before = BytesOf(*store_->FreezeDatabase());
-  std::vector<std::string> bad = {good + '\0'};
-  for (size_t i = 0; i < good.size(); ++i) {
-    bad.push_back(good.substr(0, i));
-    bad.emplace_back(good)[i] ^= 1;
-  }
-  for (const bool has_reader : {false, true}) {
-    const auto view = has_reader ? store_->FreezeDatabase() : nullptr;
-    for (const std::string& bytes : bad) {
-      ASSERT_THAT(Install(bytes), StatusIs(absl::StatusCode::kDataLoss, _));
-    }
-    EXPECT_EQ(BytesOf(*store_->FreezeDatabase()), before);
-    EXPECT_EQ(store_->ReadLastEntry().value().index, last_);
-    EXPECT_THAT(store_->ReadOutcomes(last_), IsOk());
-  }
-  const auto view = store_->FreezeDatabase();
-  ASSERT_THAT(Install(good), IsOk());
-  EXPECT_EQ(Get("a"), "missing");
-  EXPECT_EQ(BytesOf(*view), before);
+TEST_F(SqliteStoreTest, BackupIsSynced) {
+  PutPages(3);
+  KeepSyncedFiles();
+  ASSERT_THAT(store_->BackUp(PathOf("backup")), IsOk());
+  on_sync_ = nullptr;
+  Open("backup.synced");
+  EXPECT_EQ(last_, raft::LogIndex{3});
+  on_sync_ = [](const std::string&) { return false; };
+  EXPECT_THAT(store_->BackUp(PathOf("other")), StatusIs(absl::StatusCode::kInternal, _));
 }
 
-std::string NextCommand(memory::SplitMix& random, raft::FeatureLevel) {
-  constexpr const char* kVerbs[] = {"put", "put", "increment", "increment", "delete"};
-  constexpr const char* kValues[] = {"", "", "", " 7", " two words", " 9223372036854775807"};
-  const char* const verb = kVerbs[random.Below(std::size(kVerbs))];
-  const uint64_t key = random.Below(12);
-  return absl::StrCat(verb, " key", key, kValues[random.Below(std::size(kValues))]);
+// The backup pauses in its first sync, while it still reads. The calls would deadlock if it held
+// the writer, and the install would fail if it blocked that commit.
+TEST_F(SqliteStoreTest, WritesAndInstallsGoOnDuringABackup) {
+  const std::string empty = BytesOf(*store_->FreezeDatabase());
+  PutPages(3);
+  bool has_paused = false;
+  on_sync_ = [&](const std::string& path) {
+    if (!path.starts_with(PathOf("backup")) || std::exchange(has_paused, true)) return true;
+    EXPECT_EQ(Apply("put later value"), "ok");
+    EXPECT_THAT(Install(empty), IsOk());
+    return true;
+  };
+  ASSERT_THAT(store_->BackUp(PathOf("backup")), IsOk());
+  EXPECT_TRUE(has_paused);
+  on_sync_ = nullptr;
+  Open("backup");
+  EXPECT_EQ(last_, raft::LogIndex{3});
+  EXPECT_EQ(Get("later"), "missing");
 }
 
-raft::CheckedReplica OpenChecked(const std::string& path) {
-  return {.state_machine = Store::Open(path).value(),
-          .reopen = [path] { return OpenChecked(path); }};
+// In its rollback journal, the install could not commit beside a reader.
+TEST_F(SqliteStoreTest, BackupDoesNotReadDuringAnInstall) {
+  Apply("put key old");
+  Stream snapshot(BytesOf(*store_->FreezeDatabase()));
+  std::future<absl::Status> backup;
+  snapshot.on_read = [&] {
+    if (backup.valid()) return;
+    backup = std::async(std::launch::async, [&] { return store_->BackUp(PathOf("backup")); });
+    EXPECT_EQ(backup.wait_for(std::chrono::milliseconds(200)), std::future_status::timeout);
+  };
+  ASSERT_THAT(store_->RestoreDatabase({.term = {7}, .index = {9000}}, snapshot), IsOk());
+  ASSERT_THAT(backup.get(), IsOk());
+  Open("backup");
+  EXPECT_EQ(last_, raft::LogIndex{9000});
 }
 
-TEST(SqliteStoreCheckerTest, PassesWithAndWithoutCheckpoints) {
-  const VolatileDirectory directory;
-  int files = 0;
-  const auto create = [&] { return OpenChecked(absl::StrCat(directory.path(), "/", ++files)); };
-  for (const bool checkpoints : {true, false}) {
-    EXPECT_THAT(raft::CheckStateMachine({.create = create,
-                                         .next_request = NextCommand,
-                                         .seed = TestSeed(),
-                                         .steps = 300,
-                                         .config = {.checkpoints = checkpoints},
-                                         .replay_delay = absl::ZeroDuration()}),
-                IsOk());
+TEST_F(SqliteStoreTest, ViewRefusesImportedRowsThatANewMemberWouldReadDifferently) {
+  for (const char* row : {"'text', x'00'", "x'', x'00'", "x'00', zeroblob(1048577)"}) {
+    const std::string script = std::string("DELETE FROM map; INSERT INTO map VALUES (") + row + ")";
+    ASSERT_THAT(Connection::Open(PathOf("map")).value()->RunScript(script.c_str()), IsOk());
+    Stream stream;
+    EXPECT_THAT(store_->FreezeDatabase()->WriteTo(stream),
+                StatusIs(absl::StatusCode::kFailedPrecondition, _))
+        << row;
   }
 }
 
