@@ -89,6 +89,9 @@ int Run(int argc, char** argv) {
   app.add_flag_callback(
       "--no-checkpoints", [&] { TurnOffCheckpoints(options.config); },
       "Copy the map for each snapshot, and rebuild it at each start");
+  app.add_flag_callback(
+      "--no-prefer-log", [&] { options.config.prefers_log = false; },
+      "Keep no log on disk for a replica that is away, and send it a copy of the map instead");
   app.add_option("--restore", backup,
                  "Found a group from this backup, and exit. Needs a new --cluster")
       ->type_name("FILE")

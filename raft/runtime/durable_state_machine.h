@@ -3,6 +3,7 @@
 //   class Store final : public raft::DurableStateMachine { /* the six methods below */ };
 //   raft::SessionStateMachine sessions(store, {});
 //   options.config.checkpoints = true;
+//   options.config.prefers_log = true;
 //   auto server = rpc::RaftServer::Start(options, sessions);
 //
 // With ReplicaConfig::checkpoints, a periodic snapshot syncs the database instead of copying it,
@@ -69,7 +70,8 @@ class DurableStateMachine : public StateMachine {
   virtual absl::Status Sync(LogIndex prune_through) = 0;
 
   // As StateMachine::Freeze, for a full snapshot. The view omits the last entry and the outcomes,
-  // which differ between replicas.
+  // which differ between replicas. With checkpoints, its WriteTo is called twice, first to measure
+  // it.
   virtual std::unique_ptr<StateView> FreezeDatabase() = 0;
 
   // As StateMachine::Restore, in one transaction that needs no sync. That transaction also stores

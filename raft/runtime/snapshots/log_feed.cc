@@ -41,6 +41,9 @@ void LogFeed::OnReply(const Message& reply) {
   if (reply.reject) return OnRefusal(reply);
   if (reply.log.index > match_) idle_ticks_ = 0;
   match_ = std::max(match_, reply.log.index);
+  LOG_IF(INFO, state_ == State::kAsking && match_ >= floor_)
+      << "feeding replica " << ask_.to << " of cluster " << ask_.cluster
+      << " from the log on disk, after index " << match_;
   state_ = match_ >= floor_ ? State::kSending : State::kFailed;
 }
 

@@ -7,44 +7,63 @@ import shutil
 import subprocess
 import time
 import unittest
+from collections.abc import Callable
 
 from group import PROGRAM, SNAPSHOT_ENTRIES, GroupTest, Replica, wait_until
 
 # As in tests/seed.h.
 SEED = int(os.environ.get("BLIXARD_TEST_SEED") or 1)
 KILLS = 4 if os.environ.get("BLIXARD_SEARCHES") == "short" else 200
-MOMENTS = ("checkpoint", "sending", "receiving", "install")  # that kills must hit
+COPY_MOMENTS = ("sending", "receiving", "install")
 
 
 class ProcessesTest(GroupTest):
+    def count_feeds(self, replica: Replica) -> int:
+        line = f"feeding replica {self.replicas.index(replica) + 1} "
+        return sum(line in each for other in self.replicas for each in other.log)
+
+    def miss_writes(self, victim: Replica) -> Callable[[], bool]:
+        """Returns whether a feed has begun since."""
+        self.assertEqual(victim.kill(), -9, "".join(victim.log))
+        self.await_increments(5 * SNAPSHOT_ENTRIES)  # the others compact their logs
+        feeds = self.count_feeds(victim)
+        victim.start()
+        return lambda: self.count_feeds(victim) > feeds
+
+    def find_leader(self, follower: Replica) -> Replica:
+        return next((each for each in self.replicas if each is not follower and self.leads(each)), follower)
+
     def kill_during(self, moment: str, victim: Replica, generator: random.Random) -> tuple[Replica, set[str]]:
         """Returns the killed replica and what it was in the middle of, which may differ from `moment`."""
         delay = generator.random()
         hit = set()
-        if moment in ("sending", "receiving", "install"):
-            self.assertEqual(victim.kill(), -9, "".join(victim.log))
-            self.await_increments(5 * SNAPSHOT_ENTRIES)  # the others compact their logs
-            victim.start()
+        if moment in (*COPY_MOMENTS, "feeding"):
+            is_fed = self.miss_writes(victim)  # also in place of a copy, if it had not caught up since its last one
         if moment == "any":
             time.sleep(0.2 * delay)
+        elif moment == "feeding":
+            # No feed follows a copy that was quicker than the next checkpoint.
+            wait_until(lambda: is_fed() or any("sync ended" in line for line in victim.log), moment)
+            if is_fed():
+                hit.add("feeding")
+            if delay < 0.5:
+                victim = self.find_leader(victim)
         elif moment in ("sending", "receiving"):
             receiver = victim
-            wait_until(lambda: "full" in receiver.unfinished_snapshots() or receiver.step == "install"
+            wait_until(lambda: "full" in receiver.unfinished_snapshots() or receiver.step == "install" or is_fed()
                        or any("install ended" in line for line in receiver.log), "a transfer")
             time.sleep(0.02 * delay)
             if moment == "sending":
-                others = [each for each in self.replicas if each is not receiver]
-                victim = next((each for each in others if self.leads(each)), receiver)
+                victim = self.find_leader(receiver)
             victim.process.kill()
             if "full" in receiver.unfinished_snapshots():
                 hit.add("receiving" if victim is receiver else "sending")
         elif moment == "checkpoint":
             victim.kill_at = ("sync", 0.002 * delay)
-            # With no log retained, a follower can get snapshot after snapshot and take no checkpoint (docs/raft.md).
-            wait_until(lambda: victim.process.poll() is not None or victim.step == "install", moment)
+            wait_until(lambda: victim.process.poll() is not None, moment)
         else:
             victim.kill_at = ("install", 0.02 * delay)
-            wait_until(lambda: victim.process.poll() is not None, moment)
+            wait_until(lambda: victim.process.poll() is not None or is_fed(), moment)
         self.assertEqual(victim.kill(), -9, "".join(victim.log))
         if victim.step == "sync" or "checkpoint" in victim.unfinished_snapshots():
             hit.add("checkpoint")
@@ -52,19 +71,19 @@ class ProcessesTest(GroupTest):
             hit.add("install")
         return victim, hit
 
-    def test_increments_are_applied_once_despite_kills(self) -> None:
+    def search_kills(self, moments: tuple[str, ...], count: int, *flags: str) -> None:
         print(f"seed {SEED}", flush=True)
         generator = random.Random(SEED)
         for _ in range(3):
-            self.start(3, "--retained-bytes", "1")
+            self.start(3, "--retained-bytes", "1", *flags)
         self.fill(300, 16000)  # a transfer takes more than one tick
         hits: collections.Counter[str] = collections.Counter()
         kills = 0
         with self.busy():
             # A kill can come too late on a busy machine, so the search goes on until it has hit each moment.
-            while (missed := [moment for moment in MOMENTS if not hits[moment]]) or kills < KILLS:
-                self.assertLess(kills, KILLS + 100, f"never hit {missed}")
-                moment = generator.choice(missed or ["any", "any", "any", *MOMENTS])
+            while (missed := [moment for moment in moments if not hits[moment]]) or kills < count:
+                self.assertLess(kills, count + 100, f"never hit {missed}")
+                moment = generator.choice(missed or ["any", "any", "any", *moments])
                 victim, hit = self.kill_during(moment, generator.choice(self.replicas), generator)
                 victims = self.replicas if generator.random() < 0.1 else [victim]
                 for each in victims:
@@ -76,6 +95,22 @@ class ProcessesTest(GroupTest):
                 self.await_increments(2)
         print(f"{kills} kills, {len(self.increments)} increments, hits: {dict(hits)}", flush=True)
         self.check_replicas_agree()
+
+    def test_increments_are_applied_once_despite_kills(self) -> None:
+        self.search_kills(("checkpoint", "feeding", *COPY_MOMENTS), KILLS, "--no-prefer-log")
+
+    def test_increments_are_applied_once_despite_kills_with_the_log_preferred(self) -> None:
+        self.search_kills(("checkpoint", "feeding"), KILLS // 4)
+
+    def test_replica_that_was_away_needs_no_copy(self) -> None:
+        for _ in range(3):
+            self.start(3, "--retained-bytes", "1")
+        with self.busy():
+            self.await_increments(2)
+            follower = next(each for each in self.replicas if not self.leads(each))
+            wait_until(self.miss_writes(follower), "a feed")
+        self.check_replicas_agree()
+        self.assertNotIn("install started", "".join(follower.log))
 
     def add_member(self, *flags: str) -> None:
         number = len(self.replicas) + 1
