@@ -36,6 +36,7 @@ class Cluster {
   absl::StatusOr<absl::string_view> Apply(absl::string_view decision, OnChange on_change);
 
   std::string List(absl::string_view tenant) const;  // one "vm" line per VM; "" for all tenants
+  uint64_t last_id() const { return last_id_; }
   std::string Save() const;
   absl::Status Load(absl::string_view saved);  // into an empty Cluster
 

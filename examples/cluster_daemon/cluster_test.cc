@@ -18,9 +18,15 @@ std::string NextRequest(blixard::memory::SplitMix& random, blixard::raft::Featur
 int main() {
   const auto create = [] {
     const auto cluster = std::make_shared<ReplicatedCluster>();
-    return blixard::raft::CheckedReplica{.state_machine = cluster, .planner = cluster};
+    return blixard::raft::CheckedReplica{
+        .state_machine = cluster,
+        .planner = cluster,
+        .read = [cluster] { return cluster->Read("") + cluster->Read("t0"); },
+        .read_planned =
+            [cluster] { return cluster->ReadPlanned("") + cluster->ReadPlanned("t0"); }};
   };
-  const absl::Status status = blixard::raft::CheckStateMachine({create, NextRequest, /*seed=*/1});
+  const absl::Status status =
+      blixard::raft::CheckStateMachine({.create = create, .next_request = NextRequest, .runs = 10});
   std::cout << status << '\n';
   return status.ok() ? 0 : 1;
 }

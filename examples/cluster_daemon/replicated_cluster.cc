@@ -1,7 +1,5 @@
 #include "replicated_cluster.h"
 
-#include <glog/logging.h>
-
 #include "raft/runtime/pass_through_planner.h"
 #include "raft/runtime/snapshot_bytes.h"
 
@@ -14,6 +12,14 @@ memory::Pinned<std::string> ReplicatedCluster::List(const std::string& tenant) {
     return applied_.List(tenant);
   };
   return lists_.GetOrCreate(tenant, load).value();
+}
+
+std::string ReplicatedCluster::Read(const std::string& tenant) {
+  return *List(tenant) + "last ID " + std::to_string(applied_.last_id()) + "\n";
+}
+
+std::string ReplicatedCluster::ReadPlanned(const std::string& tenant) const {
+  return planned_->List(tenant) + "last ID " + std::to_string(planned_->last_id()) + "\n";
 }
 
 void ReplicatedCluster::BeginTerm(raft::Term /*term*/) {
@@ -42,7 +48,7 @@ void ReplicatedCluster::Apply(raft::EntryId /*id*/, absl::string_view payload,
   for (size_t position = 0; const auto decision = decisions.Next().value(); ++position) {
     // The leader has applied it to the same state, so going on after an error would diverge.
     const absl::StatusOr<absl::string_view> response = applied_.Apply(*decision, invalidate);
-    CHECK_EQ(response.status(), absl::OkStatus());
+    if (!response.ok()) return outcomes.StopReplica(response.status());
     outcomes.Set(position, *response);
   }
   lists_.Invalidate("");

@@ -17,6 +17,9 @@ class ReplicatedCluster final : public blixard::raft::Planner, public blixard::r
  public:
   // As Cluster::List, of the applied state. Thread-safe.
   blixard::memory::Pinned<std::string> List(const std::string& tenant);
+  // For the checker, on its only thread: the list and the last ID, as applied and as planned.
+  std::string Read(const std::string& tenant);
+  std::string ReadPlanned(const std::string& tenant) const;
 
   void BeginTerm(blixard::raft::Term term) override;
   void EndTerm() override { planned_.reset(); }

@@ -130,10 +130,15 @@ TEST_F(ConnectedReplicasTest, ReplicatesOverGrpc) {
 }
 
 TEST(LastTextTest, PassesTheChecker) {
+  const auto create = [] {
+    const auto state = std::make_shared<LastText>();
+    return raft::CheckedReplica{.state_machine = state, .read = [state] { return state->text(); }};
+  };
   const absl::Status status = raft::CheckStateMachine({
-      .create = [] { return raft::CheckedReplica{std::make_shared<LastText>()}; },
+      .create = create,
       .next_request = [](auto& random,
                          auto /*level*/) { return absl::StrCat("text ", random.Below(10)); },
+      .runs = 10,
   });
   EXPECT_EQ(status, absl::OkStatus());
 }

@@ -120,9 +120,15 @@ TEST_F(ReplicatedCounterTest, EveryReplicaCountsAndRemembers) {
 }
 
 TEST(CounterTest, PassesTheChecker) {
+  const auto create = [] {
+    const auto counter = std::make_shared<Counter>();
+    return raft::CheckedReplica{.state_machine = counter,
+                                .read = [counter] { return absl::StrCat(counter->count()); }};
+  };
   const absl::Status status = raft::CheckStateMachine({
-      .create = [] { return raft::CheckedReplica{std::make_shared<Counter>()}; },
+      .create = create,
       .next_request = [](auto& random, auto /*level*/) { return absl::StrCat(random.Below(10)); },
+      .runs = 10,
   });
   EXPECT_EQ(status, absl::OkStatus());
 }

@@ -36,10 +36,12 @@ struct LoggedEntry {
   FeatureLevel level{};  // of the group, from this entry on
   std::string payload{};
   std::vector<AppliedRequest> requests{};
-  std::string planned_by{};  // the leader, and what had been done to it
+  std::string planned_by{};                   // the leader, and what had been done to it
+  std::optional<std::string> planned_read{};  // the leader's, right after it planned the entry
   // Set by the commit, from the reference replica.
   size_t history_size = 0;
   std::string saved{};
+  std::string read{};
 };
 
 struct FrozenView {

@@ -39,8 +39,8 @@ constexpr size_t kFullBatchRequests = 1024;  // at least; as many as a Replica o
 // failure, no further step is taken.
 class Checker {
  public:
-  Checker(const CheckerOptions& options, memory::Buffer payload)
-      : options_(options), payload_(std::move(payload)) {}
+  Checker(const CheckerOptions& options, memory::Buffer& payload)
+      : options_(options), payload_(payload) {}
 
   absl::Status Run() {
     Start(reference_);
@@ -190,6 +190,7 @@ class Checker {
     AppendEmptyEntry();
     log_.back().planned_by = DescribeEvents(leader());
     log_.back().payload = std::string(payload_.view());
+    if (leader().parts.read_planned) log_.back().planned_read = leader().parts.read_planned();
     for (size_t i = 0; i < taken; ++i) {
       log_.back().requests.push_back(
           {std::move(backlog_.front()), "", log_[leader().applied].level});
@@ -228,6 +229,10 @@ class Checker {
       }
       entry.history_size = history_.size();
       entry.saved = Write(reference_, committed_, *reference_.parts.state_machine->Freeze());
+      if (reference_.parts.read) entry.read = reference_.parts.read();
+      if (const auto planned = std::exchange(entry.planned_read, std::nullopt)) {
+        CompareRead(reference_, *planned, "the leader's read_planned");
+      }
       CheckInvariant(reference_);
       // The members restore too few snapshots to notice a field that matters at few entries.
       restorer_.events.resize(1);
@@ -280,8 +285,16 @@ class Checker {
 
   void CheckState(Member& member, absl::string_view subject) {
     if (member.is_replaying()) return;
+    // First, since a difference in text is easier to understand.
+    if (ok() && member.parts.read) CompareRead(member, member.parts.read(), "its read");
     if (ok()) CompareView(member, member.applied, *member.parts.state_machine->Freeze(), subject);
     CheckInvariant(member);
+  }
+
+  void CompareRead(const Member& member, absl::string_view got, absl::string_view subject) {
+    const std::string& want = log_[member.applied].read;
+    if (got == want) return;
+    Fail(member, member.applied, absl::StrCat(subject, " ", DescribeDifference(got, want)));
   }
 
   void CheckInvariant(const Member& member) {
@@ -381,7 +394,10 @@ class Checker {
       needed = std::min(needed, member.snapshot);
       if (!member.views.empty()) needed = std::min(needed, member.views.front().index);
     }
-    for (; forgotten_ < needed; ++forgotten_) std::string().swap(log_[forgotten_].saved);
+    for (; forgotten_ < needed; ++forgotten_) {
+      std::string().swap(log_[forgotten_].saved);
+      std::string().swap(log_[forgotten_].read);
+    }
   }
 
   void InstallSnapshot(Member& member) {
@@ -449,6 +465,9 @@ class Checker {
     if (member.parts.state_machine == nullptr) {
       return failure_.Update(absl::InvalidArgumentError("create returned no state machine"));
     }
+    if (member.parts.read_planned && !member.parts.read) {
+      return failure_.Update(absl::InvalidArgumentError("with read_planned, a replica needs read"));
+    }
     const char* const kind = member.checkpoint ? "checkpoint" : "snapshot";
     member.events.push_back(member.snapshot == 0 ? "started empty"
                                                  : absl::StrCat("restarted from the ", kind,
@@ -485,14 +504,14 @@ class Checker {
   }
 
   const CheckerOptions& options_;
-  memory::Buffer payload_;
+  memory::Buffer& payload_;
   memory::SplitMix random_{options_.seed};
   memory::SplitMix request_random_{random_.Next()};
   absl::Status failure_;
 
   std::deque<LoggedEntry> log_{1};  // by index; entry 0 is the empty state
   size_t committed_ = 0;
-  size_t forgotten_ = 0;  // the entries before it have no `saved` any more
+  size_t forgotten_ = 0;  // the entries before it have no `saved` and `read` any more
   std::vector<AppliedRequest> history_;
   std::deque<std::string> backlog_;
   std::string lent_payload_;
@@ -511,6 +530,7 @@ absl::Status CheckStateMachine(const CheckerOptions& options) {
   if (!options.create || !options.next_request) {
     return absl::InvalidArgumentError("the checker needs both create and next_request");
   }
+  if (options.runs == 0) return absl::InvalidArgumentError("runs: want > 0, got 0");
   ReplicaConfig config = options.config;
   config.cluster = ClusterId{1};
   config.id = ReplicaId{1};
@@ -519,8 +539,13 @@ absl::Status CheckStateMachine(const CheckerOptions& options) {
   absl::StatusOr<memory::Buffer> payload =
       memory::BufferPool::Default().Acquire(config.max_batch_bytes);
   if (!payload.ok()) return payload.status();
-  std::cerr << absl::StrCat("checking a state machine with seed ", options.seed, "\n");
-  return Checker(options, *std::move(payload)).Run();
+  CheckerOptions run = options;
+  for (size_t done = 0; done < options.runs; ++done, ++run.seed) {
+    std::cerr << absl::StrCat("checking a state machine with seed ", run.seed, "\n");
+    if (absl::Status status = Checker(run, *payload).Run(); !status.ok()) return status;
+    run.replay_delay = absl::ZeroDuration();
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace blixard::raft

@@ -1,16 +1,21 @@
 // Finds the bugs that make replicas diverge, in a unit test of any framework:
 //
 //   absl::Status status = CheckStateMachine({
-//       .create = [] { return CheckedReplica{.state_machine = std::make_shared<Counter>()}; },
+//       .create = [] {
+//         const auto counter = std::make_shared<Counter>();
+//         return CheckedReplica{.state_machine = counter,
+//                               .read = [counter] { return absl::StrCat(counter->value()); }};
+//       },
 //       .next_request = [](memory::SplitMix& random, FeatureLevel) {
 //         return absl::StrCat("add ", random.Below(10));
-//       }});
+//       },
+//       .runs = 10});
 //
 // On one thread, without a network or a Replica, it does what state_machine.h and planner.h allow:
 // batches of any size, plans that are never committed, new leaders, replicas that lag, views that
 // are written after further entries, restores, failing snapshot streams, restarts and a rising
 // feature level; for a DurableStateMachine also checkpoints, pruning and replay. After every entry
-// and restore, it compares the replica's outcomes and saved bytes with those of a reference
+// and restore, it compares the replica's outcomes, reads and saved bytes with those of a reference
 // replica, which only applies the log. It cannot find data races.
 #ifndef BLIXARD_RAFT_TESTING_STATE_MACHINE_CHECKER_H_
 #define BLIXARD_RAFT_TESTING_STATE_MACHINE_CHECKER_H_
@@ -52,6 +57,14 @@ struct CheckedReplica {
   // this one's state machine has been destroyed. It may drop the transactions after the latest
   // Sync.
   std::function<CheckedReplica()> reopen{};
+  // Returns the whole state as text, counters included, through your queries and not through the
+  // snapshot code. Called after each entry and restore. Without it, the checker misses a field,
+  // index or cache that only queries or the planner use.
+  std::function<std::string()> read{};
+  // Needs `read`, and returns the same text for the planner's state. Called after each Plan, and
+  // compared once that entry commits. Without it, the checker misses a planner that changes its
+  // state otherwise than its entry does.
+  std::function<std::string()> read_planned{};
 };
 
 struct CheckerOptions {
@@ -68,15 +81,19 @@ struct CheckerOptions {
   // `checkpoints` have an effect.
   ReplicaConfig config{};
   // The checker sleeps this long before a last replica replays the log, so that it also finds a
-  // clock of whole seconds. In a loop over seeds, one run with a delay is enough.
+  // clock of whole seconds. Only the first run has the delay.
   absl::Duration replay_delay = absl::Seconds(1);
+  // Each run starts from the empty state, with the next seed. Use ten: one long run misses a bug
+  // that the requests can reach only while the state is young.
+  size_t runs = 1;
 };
 
-// Prints the seed to standard error first, since a bug may crash the process. Errors:
-// kInternal: a bug. The message names the seed, the replica's first entry that differs or breaks
+// Stops at the first run that fails. Prints each seed to standard error first, since a bug may
+// crash the process. Errors: kInternal: a bug. The message names the seed, the replica's first
+// entry that differs or breaks
 //   the invariant, and what was done to that replica.
-// kInvalidArgument: a missing function or state machine, an invalid `config`, or a request that a
-//   Replica would refuse for its size.
+// kInvalidArgument: a missing function or state machine, an invalid `config`, no runs, or a request
+//   that a Replica would refuse for its size.
 absl::Status CheckStateMachine(const CheckerOptions& options);
 
 }  // namespace blixard::raft

@@ -424,8 +424,12 @@ absl::Status MatchesHistory(ReplicatedCluster& cluster, absl::Span<const Applied
 TEST(ClusterDaemonPlannerTest, PassesTheCheckerWithSmallEntriesAndAnInvariant) {
   const auto create = [] {
     const auto cluster = std::make_shared<ReplicatedCluster>();
-    return CheckedReplica{cluster, cluster,
-                          [cluster](auto history) { return MatchesHistory(*cluster, history); }};
+    return CheckedReplica{
+        .state_machine = cluster,
+        .planner = cluster,
+        .invariant = [cluster](auto history) { return MatchesHistory(*cluster, history); },
+        .read = [cluster] { return cluster->Read("acme"); },
+        .read_planned = [cluster] { return cluster->ReadPlanned("acme"); }};
   };
   const auto next_request = [](memory::SplitMix& random, FeatureLevel) {
     const std::string node = absl::StrCat(" n", random.Below(3));
@@ -439,17 +443,16 @@ TEST(ClusterDaemonPlannerTest, PassesTheCheckerWithSmallEntriesAndAnInvariant) {
         absl::StrCat("finish ", vm, node)};
     return requests[random.Below(std::size(requests))];
   };
-  for (uint64_t seed = TestSeed(); seed < TestSeed() + uint64_t{3}; ++seed) {
-    EXPECT_EQ(
-        CheckStateMachine(
-            {.create = create,
-             .next_request = next_request,
-             .seed = seed,
-             .steps = 500,
-             .config = {.max_request_bytes = 512, .max_batch_bytes = 1024, .async_planning = true},
-             .replay_delay = absl::ZeroDuration()}),
-        absl::OkStatus());
-  }
+  EXPECT_EQ(
+      CheckStateMachine(
+          {.create = create,
+           .next_request = next_request,
+           .seed = TestSeed(),
+           .steps = 500,
+           .config = {.max_request_bytes = 512, .max_batch_bytes = 1024, .async_planning = true},
+           .replay_delay = absl::ZeroDuration(),
+           .runs = 10}),
+      absl::OkStatus());
 }
 
 TEST(ClusterDaemonPlannerTest, PlanDecidesOnlyWhatFitsIntoTheEntry) {

@@ -16,21 +16,35 @@
 namespace blixard::example {
 namespace {
 
+constexpr uint64_t kKeys = 30;
+
+std::string ReadAllKeys(const KeyValueMap& map) {
+  std::string text;
+  for (uint64_t key = 0; key < kKeys; ++key) {
+    const Reply reply = map.Read(absl::StrCat("key-", key));
+    if (reply.has_result()) absl::StrAppend(&text, key, "=", reply.result(), " ");
+  }
+  return text;
+}
+
 std::string WriteOrSwap(memory::SplitMix& random, raft::FeatureLevel) {
   if (random.Below(20) == 0) return "\xff no request";
   Request request;
   request.set_kind(random.Below(2) == 0 ? Request::WRITE : Request::CAS);
-  request.set_key(absl::StrCat("key-", random.Below(30)));
+  request.set_key(absl::StrCat("key-", random.Below(kKeys)));
   request.set_value(absl::StrCat(random.Below(3)));
   if (random.Below(2) == 0) request.set_expected(absl::StrCat(random.Below(3)));
   return request.SerializeAsString();
 }
 
 TEST(RaftKvTest, PassesTheChecker) {
-  const auto create = [] { return raft::CheckedReplica{std::make_shared<KeyValueMap>()}; };
-  EXPECT_EQ(
-      raft::CheckStateMachine({.create = create, .next_request = WriteOrSwap, .seed = TestSeed()}),
-      absl::OkStatus());
+  const auto create = [] {
+    const auto map = std::make_shared<KeyValueMap>();
+    return raft::CheckedReplica{.state_machine = map, .read = [map] { return ReadAllKeys(*map); }};
+  };
+  EXPECT_EQ(raft::CheckStateMachine(
+                {.create = create, .next_request = WriteOrSwap, .seed = TestSeed(), .runs = 10}),
+            absl::OkStatus());
 }
 
 }  // namespace
