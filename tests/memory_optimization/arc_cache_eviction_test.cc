@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <vector>
@@ -153,6 +154,53 @@ TEST(ArcCacheHitRatioTest, TheHotSetSurvivesAScan) {  // the original evicted at
   int there = 0;
   for (int key = 0; key < 50; ++key) there += cache.Find(key) ? 1 : 0;
   EXPECT_EQ(there, 50);
+}
+
+class HotValuesTest : public testing::Test {
+ protected:
+  static constexpr uint64_t kHot = 500;
+
+  // Returns the number of loads.
+  uint64_t Read(uint64_t first, uint64_t count) {
+    const uint64_t loads = cache_.Stats().loads;
+    for (uint64_t key = first; key < first + count; ++key) {
+      EXPECT_TRUE(cache_.GetOrCreate(key, [key] { return key; }).ok());
+    }
+    return cache_.Stats().loads - loads;
+  }
+  void Scan() { Read(++scans_ * 10'000, 5000); }
+  void SetUp() override {
+    for (int i = 0; i < 3; ++i) Read(0, kHot);
+  }
+
+  uint64_t now_ns_ = 0;
+  uint64_t scans_ = 0;
+  ArcCache<uint64_t, uint64_t> cache_{{.max_entries = 1000,
+                                       .time_to_live = std::chrono::nanoseconds(10),
+                                       .clock = [this] { return now_ns_; }}};
+};
+
+// In the first round, the values are still in the small queue.
+TEST_F(HotValuesTest, UpdatedValuesOutliveAScan) {
+  for (int round = 0; round < 2; ++round) {
+    for (uint64_t key = 0; key < kHot; ++key) cache_.Put(key, 1);
+    Scan();
+    EXPECT_EQ(Read(0, kHot), 0U) << "round " << round;
+  }
+}
+
+TEST_F(HotValuesTest, ValuesThatExpiredAndWereLoadedAgainOutliveAScan) {
+  Scan();
+  now_ns_ += 10;
+  EXPECT_EQ(Read(0, kHot), kHot);
+  Scan();
+  EXPECT_EQ(Read(0, kHot), 0U);
+}
+
+TEST_F(HotValuesTest, AnUpdateDoesNotProtectAColdValue) {
+  for (int i = 0; i < 3; ++i) cache_.Put(kHot, 1);
+  Scan();
+  EXPECT_FALSE(cache_.Find(kHot));
 }
 
 }  // namespace
