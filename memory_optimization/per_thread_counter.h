@@ -9,6 +9,7 @@
 #include <cstdint>
 
 #include "memory_optimization/cache_line.h"
+#include "memory_optimization/threads/this_thread.h"
 #include "memory_optimization/threads/tls_model.h"
 
 namespace blixard::memory {
@@ -18,11 +19,13 @@ namespace internal {
 inline constexpr uint32_t kCounterCells = 63;
 inline constexpr uint32_t kNoCellYet = ~uint32_t{0};
 
-BLIXARD_FAST_TLS extern constinit thread_local uint32_t this_thread_cell;
+BLIXARD_FAST_TLS extern constinit thread_local uint32_t this_thread_cell
+    BLIXARD_TLS_SYMBOL(this_thread_cell);
+inline uint32_t FindCell() { return BLIXARD_FAST_THREAD_LOCAL(this_thread_cell); }
 
 // The cell of the calling thread in every counter, taken at its first count and passed on to a
 // later thread at its exit; kCounterCells: the shared one.
-uint32_t ClaimCell();
+[[gnu::noinline]] uint32_t ClaimCell();
 
 }  // namespace internal
 
@@ -35,7 +38,7 @@ class PerThreadCounter {
   PerThreadCounter& operator=(const PerThreadCounter&) = delete;
 
   void Add(uint64_t count = 1) {
-    uint32_t cell = internal::this_thread_cell;
+    uint32_t cell = internal::FindCell();
     if (cell == internal::kNoCellYet) [[unlikely]]
       cell = internal::ClaimCell();
     std::atomic<uint64_t>& mine = *cells_[cell];

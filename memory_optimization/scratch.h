@@ -11,6 +11,8 @@
 #include <memory>
 #include <utility>
 
+#include "memory_optimization/threads/this_thread.h"
+
 namespace blixard::memory {
 
 // What a thread keeps of one container type: so many containers, each of at most so many bytes.
@@ -57,18 +59,19 @@ class ScratchShelf {
 // shelf is empty: the first time on a thread, and for more than kMaxIdleScratch at once. What grew
 // beyond kMaxScratchBytes is freed, not kept.
 //
-// Use it as a local variable of one thread. Safe in destructors of thread-local and static objects.
+// Use it as a local variable of one thread or fiber. Safe in destructors of thread-local and static
+// objects.
 template <class T>
 class [[nodiscard]] Scratch {
  public:
-  Scratch() : container_(static_cast<T*>(shelf_.TryTake())) {
+  Scratch() : container_(static_cast<T*>(shelf().TryTake())) {
     if (container_ == nullptr) container_ = new T;
   }
   ~Scratch() {
     container_->clear();
     const bool may_stay =
         container_->capacity() <= kMaxScratchBytes / sizeof(typename T::value_type);
-    if (!may_stay || !shelf_.TryPut(container_)) delete container_;
+    if (!may_stay || !shelf().TryPut(container_)) delete container_;
   }
   Scratch(const Scratch&) = delete;
   Scratch& operator=(const Scratch&) = delete;
@@ -77,10 +80,11 @@ class [[nodiscard]] Scratch {
   T* operator->() const { return container_; }
 
   // Frees what the calling thread keeps of this type, for when memory is short.
-  static void DropIdle() { shelf_.DropIdle(); }
+  static void DropIdle() { shelf().DropIdle(); }
 
  private:
   static void Drop(void* container) { delete static_cast<T*>(container); }
+  static internal::ScratchShelf& shelf() { return BLIXARD_THREAD_LOCAL(shelf_); }
 
   static inline constinit thread_local internal::ScratchShelf shelf_{&Drop};
 

@@ -5,7 +5,7 @@
 
 namespace blixard::memory::internal {
 
-BLIXARD_FAST_TLS constinit thread_local PinBlock* this_thread_pin_block = nullptr;
+[[gnu::used]] BLIXARD_FAST_TLS constinit thread_local PinBlock* this_thread_pin_block = nullptr;
 
 namespace {
 

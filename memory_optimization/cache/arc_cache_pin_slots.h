@@ -10,6 +10,7 @@
 #include <cstdint>
 
 #include "memory_optimization/cache/arc_cache_pin_protocol.h"
+#include "memory_optimization/threads/this_thread.h"
 #include "memory_optimization/threads/tls_model.h"
 
 namespace blixard::memory::internal {
@@ -49,10 +50,13 @@ struct alignas(64) PinBlock {
 };
 
 // The calling thread's block, or null before its first visit and after its end has begun.
-BLIXARD_FAST_TLS extern constinit thread_local PinBlock* this_thread_pin_block;
+BLIXARD_FAST_TLS extern constinit thread_local PinBlock* this_thread_pin_block
+    BLIXARD_TLS_SYMBOL(this_thread_pin_block);
+inline PinBlock* FindPinBlock() { return BLIXARD_FAST_THREAD_LOCAL(this_thread_pin_block); }
 
 // Makes or adopts the calling thread's block. Null: no memory, or the thread is ending. O(threads).
-PinBlock* FindOrAdoptPinBlock();
+// Never inlined, because it uses thread-local variables directly (this_thread.h).
+[[gnu::noinline]] PinBlock* FindOrAdoptPinBlock();
 
 }  // namespace blixard::memory::internal
 

@@ -11,6 +11,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "memory_optimization/threads/this_thread.h"
+
 namespace blixard::memory::internal {
 
 // Memory that the next allocation of a table on this thread takes, so that it cannot fail.
@@ -19,6 +21,7 @@ struct SpareBlock {
   size_t bytes = 0;
 };
 inline constinit thread_local SpareBlock spare_block;
+inline SpareBlock& FindSpareBlock() { return BLIXARD_THREAD_LOCAL(spare_block); }
 
 // Abseil allocates in units that have the alignment of its slots.
 template <class T>
@@ -37,8 +40,8 @@ struct SpareBlockAllocator {
   }
   static T* allocate(size_t units) {
     const size_t bytes = units * sizeof(T);
-    return static_cast<T*>(bytes <= spare_block.bytes ? std::exchange(spare_block, {}).memory
-                                                      : New(bytes));
+    SpareBlock& spare = FindSpareBlock();
+    return static_cast<T*>(bytes <= spare.bytes ? std::exchange(spare, {}).memory : New(bytes));
   }
   static void deallocate(void* memory, size_t /*units*/) {
     kIsOverAligned ? ::operator delete(memory, std::align_val_t{alignof(T)})
@@ -263,9 +266,10 @@ class GuardedTable : private Table {
     using Allocator = typename Table::allocator_type;
     // A control byte per slot, and ample room for Abseil's header, cloned bytes and padding.
     const size_t bytes = slots * (sizeof(value_type) + 1) + 64 + 2 * alignof(value_type);
-    spare_block = {.memory = Allocator::New(bytes), .bytes = bytes};
+    SpareBlock& spare = FindSpareBlock();
+    spare = {.memory = Allocator::New(bytes), .bytes = bytes};
     Table::rehash(slots);
-    Allocator::deallocate(std::exchange(spare_block, {}).memory, 0);  // null if it was taken
+    Allocator::deallocate(std::exchange(spare, {}).memory, 0);  // null if it was taken
   }
 };
 

@@ -8,6 +8,7 @@
 
 #include "memory_optimization/cache_line.h"
 #include "memory_optimization/pools/magazine_slots.h"
+#include "memory_optimization/threads/this_thread.h"
 #include "memory_optimization/threads/tls_model.h"
 
 namespace blixard::memory {
@@ -15,9 +16,6 @@ namespace blixard::memory {
 class MagazineDepot;
 
 namespace internal {
-
-// Names the calling thread while it lives; costs one load.
-inline const void* ThisThread() { return __builtin_thread_pointer(); }
 
 // Belongs to its depot, which hands it to one thread after the other: as many exist as threads ever
 // used the depot at once.
@@ -54,7 +52,8 @@ struct MagazineTable {
   size_t size = 0;
   Magazine** entries = nullptr;
 };
-BLIXARD_FAST_TLS extern constinit thread_local MagazineTable this_thread_magazines;
+BLIXARD_FAST_TLS extern constinit thread_local MagazineTable this_thread_magazines
+    BLIXARD_TLS_SYMBOL(this_thread_magazines);
 
 // Where a depot's magazine stands in the table of every thread.
 class MagazineKey {
@@ -63,7 +62,7 @@ class MagazineKey {
 
   // The calling thread's magazine, or nobody's.
   Magazine* Find() const {
-    const MagazineTable& table = this_thread_magazines;
+    const MagazineTable& table = BLIXARD_FAST_THREAD_LOCAL(this_thread_magazines);
     if (number_ >= table.size) [[unlikely]]
       return &nobodys_magazine;
     return table.entries[number_];
@@ -85,7 +84,8 @@ class ThreadMagazines {
   static void ReleaseNumber(size_t number, Magazine* first_of_depot);
 
   // Null when the thread is past its janitor, the depot has no magazines, or there is no memory.
-  static Magazine* FindOrRegister(MagazineDepot& depot);
+  // Never inlined, because it uses thread-local variables directly (this_thread.h).
+  [[gnu::noinline]] static Magazine* FindOrRegister(MagazineDepot& depot);
 
  private:
   static void ArmJanitor();

@@ -78,28 +78,16 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
   // From a guard on any thread, not in checked builds. With a Taken as the parameter, g++ would
   // pack every guard into a vector register and read it back through the stack.
   [[gnu::always_inline]] static void Release(T* object, Magazine* magazine) noexcept {
-    if (!magazine->IsOfThisThread()) [[unlikely]]
-      return ReleaseElsewhere(object, magazine);
     ObjectHeader* header = HeaderOf(object);
     if (header->state.load(std::memory_order_relaxed) != ObjectState::kGuarded) [[unlikely]]
-      return ReportBadRelease(header, object);
+      return ReleaseRecordedOrReport(object, magazine);
     if (!Reset(object)) [[unlikely]]
       return CoreOf(header)->depot_.Discard(object);
+    // Only now, because a fiber may have moved to another thread during Reset.
+    if (!magazine->IsOfThisThread()) [[unlikely]]
+      return ReturnElsewhere(object, magazine);
     if (!magazine->slots.TryPut(object)) [[unlikely]]
       CoreOf(header)->depot_.PutIntoDepot(object);
-  }
-  // The same on other threads than the magazine's.
-  [[gnu::noinline]] static void ReleaseElsewhere(T* object, Magazine* magazine) noexcept {
-    const Taken taken{object, magazine};
-    ObjectHeader* header = HeaderOf(taken.object);
-    ObjectPoolCore* core = CoreOf(header);
-    if (core->is_recorded_) [[unlikely]]
-      return ReleaseWithCare(taken, 0, nullptr);
-    if (header->state.load(std::memory_order_relaxed) != ObjectState::kGuarded) [[unlikely]]
-      return ReportBadRelease(header, taken.object);
-    if (!Reset(taken.object)) [[unlikely]]
-      return core->depot_.Discard(taken.object);
-    core->Return(taken);
   }
   // The same for recorded pools. `generation` is the guard's, 0 where guards
   // carry none; `released_at` lies in the code that releases.
@@ -120,7 +108,7 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
       if (!IsCurrent(object, generation)) return false;
     }
     ObjectState state = header->state.load(std::memory_order_relaxed);
-    if (state != ObjectState::kGuarded) {
+    if (state != ObjectState::kGuarded && state != ObjectState::kRecorded) {
       ReportBadRelease(header, object);
       return false;
     }
@@ -137,7 +125,8 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
       return {};
     }
     ObjectState state = ObjectState::kDetached;
-    if (!header->state.compare_exchange_strong(state, ObjectState::kGuarded)) {
+    const ObjectState guarded = is_recorded_ ? ObjectState::kRecorded : ObjectState::kGuarded;
+    if (!header->state.compare_exchange_strong(state, guarded)) {
       ReportPoolMisuse(Describe(PoolMisuse::kNotDetached, object));
       return {};
     }
@@ -313,6 +302,14 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
     return true;
   }
 
+  [[gnu::noinline]] static void ReleaseRecordedOrReport(T* object, Magazine* magazine) noexcept {
+    ObjectHeader* header = HeaderOf(object);
+    if (CoreOf(header)->is_recorded_) return ReleaseWithCare({object, magazine}, 0, nullptr);
+    ReportBadRelease(header, object);
+  }
+  [[gnu::noinline]] static void ReturnElsewhere(T* object, Magazine* magazine) noexcept {
+    CoreOf(HeaderOf(object))->Return({object, magazine});
+  }
   void Return(Taken taken) {
     const bool from_elsewhere =
         taken.magazine != &nobodys_magazine && taken.magazine != depot_.FindOwnMagazine();

@@ -26,11 +26,11 @@ void ObjectRecord::NoteLive(CallSite site) {
   RestoreBytes();
   acquired_at_ = site;
   released_at_ = nullptr;
-  place_.header->state.store(ObjectState::kGuarded);
+  place_.header->state.store(ObjectState::kRecorded);
 }
 
 bool ObjectRecord::NoteReturn(uint32_t generation, const void* released_at) {
-  ObjectState state = ObjectState::kGuarded;
+  ObjectState state = ObjectState::kRecorded;
   if (generation != 0 && generation != this->generation()) {
     ReportPoolMisuse(Describe(PoolMisuse::kDoubleRelease));
     return false;

@@ -21,6 +21,7 @@ namespace blixard::memory::internal {
 enum class ObjectState : uint64_t {
   kIdle = 0x626c69785f69646c,  // told apart in recorded pools only
   kGuarded = 0x626c69785f677264,
+  kRecorded = 0x626c69785f726563,  // in place of kGuarded, in recorded pools
   kDetached = 0x626c69785f646574,
 };
 

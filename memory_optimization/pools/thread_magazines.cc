@@ -14,7 +14,7 @@ namespace blixard::memory::internal {
 
 constinit Magazine nobodys_magazine;
 
-BLIXARD_FAST_TLS constinit thread_local MagazineTable this_thread_magazines;
+[[gnu::used]] BLIXARD_FAST_TLS constinit thread_local MagazineTable this_thread_magazines;
 
 namespace {
 

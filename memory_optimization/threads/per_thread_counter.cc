@@ -4,7 +4,7 @@
 
 namespace blixard::memory::internal {
 
-BLIXARD_FAST_TLS constinit thread_local uint32_t this_thread_cell = kNoCellYet;
+[[gnu::used]] BLIXARD_FAST_TLS constinit thread_local uint32_t this_thread_cell = kNoCellYet;
 
 namespace {
 
