@@ -131,6 +131,7 @@ struct BufferPoolOptions {
   size_t max_block_bytes = size_t{1} << 20;     // power of two, 64 B to 1 GiB
   size_t max_retained_bytes = size_t{4} << 20;  // idle bytes kept per size class; 0 keeps nothing
   size_t max_live_bytes = 0;                    // of all blocks in existence; 0: no bound
+  bool exempt_from_registry_seal = false;       // as in PoolConfig
 };
 
 // Blocks in size classes of powers of two from 64 B. Thread-safe. Steady traffic never reaches
@@ -162,7 +163,8 @@ class BufferPool final : public PoolStatsSource {
   // times.
   PoolStats Stats() const override;
   void Seal(bool sealed) override;
-  size_t TrimIdle() override;  // frees every idle block
+  bool is_exempt_from_registry_seal() const override { return options_.exempt_from_registry_seal; }
+  size_t TrimIdle() override;  // frees every idle block, unless the pool is sealed
   // Highest bytes of all blocks in existence, live and idle.
   size_t peak_bytes() const { return peak_bytes_.load(std::memory_order_relaxed); }
 

@@ -88,7 +88,8 @@ class ObjectPool final {
   // Destroys idle objects until `min_size` exist; returns how many. To be called at intervals by
   // who knows the load: the pool has no clock.
   size_t TrimIdle() { return core_->TrimIdle(); }
-  // From now on, until Seal(false), growing aborts naming the call site.
+  // From now on, until Seal(false), growing aborts naming the call site, and the pool keeps all its
+  // objects, in spite of TrimIdle, kHeap and max_retained_bytes.
   void Seal(bool sealed = true) { core_->Seal(sealed); }
 
   std::string_view name() const { return core_->name(); }

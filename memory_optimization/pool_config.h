@@ -41,6 +41,9 @@ struct PoolConfig {
   // Set this to false if a thread, callback or registry keeps a pointer into idle objects. Types
   // that cannot be moved are always exempt.
   bool poison_idle_objects = true;
+  // PoolRegistry::Seal skips this pool. For a library's private pool, which the program that seals
+  // can neither size nor warm.
+  bool exempt_from_registry_seal = false;
 };
 
 // A reading. With other threads at work the fields may be apart by the operations under way; with

@@ -21,8 +21,9 @@ class PoolStatsSource {
  public:
   virtual std::string_view name() const = 0;
   virtual PoolStats Stats() const = 0;
-  // True: growth aborts from now on.
+  // True: from now on growth aborts, and no idle object is freed.
   virtual void Seal(bool sealed) = 0;
+  virtual bool is_exempt_from_registry_seal() const { return false; }
   // Frees idle objects above the configured minimum; returns how many.
   virtual size_t TrimIdle() = 0;
 
@@ -41,7 +42,8 @@ class PoolRegistry {
   void ForEach(absl::FunctionRef<void(std::string_view name, const PoolStats&)> visit) const;
 
   // Seals every registered pool, and every one that comes later as soon as it is registered: after
-  // start-up, with all pools warmed. Seal(false) opens them again.
+  // start-up, with all pools warmed. Seal(false) opens them again. Both skip the pools that are
+  // exempt (PoolConfig), which include all of Blixard's own that a program cannot size.
   void Seal(bool sealed = true);
   // TrimIdle of every pool; returns the sum. For the owner of the process to call at intervals.
   // Holds no lock while it destroys objects, so those may own pools and caches.

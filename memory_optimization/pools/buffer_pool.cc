@@ -47,7 +47,8 @@ namespace internal {
 BufferSizeClass::BufferSizeClass(BufferPool* owner, size_t bytes, size_t max_retained_bytes)
     : pool(owner),
       block_bytes(bytes),
-      depot({.max_idle = max_retained_bytes / bytes,
+      depot({.name = owner->name(),
+             .max_idle = max_retained_bytes / bytes,
              .magazine_items = kMagazineBytes / bytes,
              .dispose = &BufferPool::Dispose,
              .context = this}) {}
@@ -184,7 +185,7 @@ bool BufferPool::ReserveBytes(size_t bytes) {
       if (TryReserveBytes(bytes)) return true;
     }
   }
-  return false;
+  return TryReserveBytes(bytes);  // another thread may have freed the last idle block
 }
 
 bool BufferPool::TryReserveBytes(size_t bytes) {

@@ -31,7 +31,8 @@ struct alignas(kCacheLinePairBytes) Magazine {
   MagazineDepot* depot = nullptr;     // constant
   Magazine* next_of_depot = nullptr;  // constant: a magazine dies with its depot
   Magazine* next_with_quota = nullptr;
-  uint32_t quota = 0;  // items it may hold
+  uint32_t quota = 0;         // items it may hold
+  uint64_t earlier_word = 0;  // within MagazineDepot::StealUnlessAllInUse
 
   // Under lifetime_mutex (thread_magazines.cc): its place in its thread's table; null: no owner.
   Magazine** entry = nullptr;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "memory_optimization/threads/atomics.h"
+#include "memory_optimization/threads/this_thread.h"
 
 namespace blixard::memory {
 
@@ -114,9 +115,9 @@ size_t MagazineDepot::Shrink(size_t max_items, size_t min_items) {
     void* item = nullptr;
     {
       const auto lock = Lock();
-      if (items_ <= min_items) break;  // another thread may be shrinking too
+      if (items_ <= min_items || seal_.is_set()) break;  // another thread may be shrinking too
       NotePeak();
-      if (idle_.empty()) StealFromOthers(nullptr, max_items - gone);
+      if (idle_.empty()) StealUnlessAllInUse(nullptr, max_items - gone);
       item = PopIdle();
       if (item == nullptr) break;
       --items_;
@@ -144,7 +145,7 @@ bool MagazineDepot::DisposeAbove(size_t extra_idle) {
   void* item = nullptr;
   {
     const auto lock = Lock();
-    if (idle_.size() <= options_.max_idle - reserved_ + extra_idle) return false;
+    if (seal_.is_set() || idle_.size() <= options_.max_idle - reserved_ + extra_idle) return false;
     NotePeak();
     item = PopIdle();
     --items_;
@@ -217,17 +218,19 @@ std::unique_lock<std::mutex> MagazineDepot::Lock() const {
 
 MagazineDepot::Grant MagazineDepot::TryGrant(Magazine* own, CallSite site) {
   if (void* item = TakeIdle(own); item != nullptr) return {.item = item};
-  // A sealed pool aborts on a build, and the caller's reclaimed items may be in another magazine.
-  if (items_ >= options_.max_items || seal_.is_set()) {
-    StealFromOthers(own, DepotRoom() + 1);  // one of them leaves at once
-    if (void* item = TakeIdle(own); item != nullptr) return {.item = item};
+  const bool is_full = items_ >= options_.max_items;
+  const bool may_build = !is_full || options_.on_exhausted == OnExhausted::kGrow ||
+                         options_.on_exhausted == OnExhausted::kHeap;
+  const size_t most = DepotRoom() + 1;  // one of them leaves at once
+  if (!may_build || seal_.is_set()) {
+    StealUnlessAllInUse(own, most);
+  } else if (is_full) {
+    StealFromOthers(own, most);  // to miss an item costs only a build
   }
-  if (items_ < options_.max_items) return GrantBuild(site);
-  if (options_.on_exhausted != OnExhausted::kGrow && options_.on_exhausted != OnExhausted::kHeap) {
-    return {};
-  }
+  if (!idle_.empty()) return {.item = TakeIdle(own)};
+  if (!may_build) return {};
   const Grant grant = GrantBuild(site);
-  ++grown_;
+  if (is_full) ++grown_;
   return grant;
 }
 
@@ -274,9 +277,11 @@ void MagazineDepot::Widen(Magazine& own) {
   --visits_;  // or threads that come back would make each other look idle for ever
 }
 
-// From idle threads and, if no quota is free, from those with over twice the caller's.
+// From idle threads and, if no quota is free, from those with over twice the caller's. Without a
+// shortage, an idle thread keeps its items, or it would have to build others when it comes back.
 void MagazineDepot::ReclaimQuotas(const Magazine& own) {
   visits_ = 0;
+  if (FreeQuota() > 0 && items_ < options_.max_items) return;
   bool has_closed = false;
   for (Magazine* m = with_quota_; m != nullptr; m = m->next_with_quota) {
     const bool has_too_much = FreeQuota() == 0 && m->quota > 2 * own.quota + 1;
@@ -301,6 +306,7 @@ void MagazineDepot::RevokeQuota(Magazine*& link) {
 }
 
 size_t MagazineDepot::DepotRoom() const {
+  if (seal_.is_set()) return MagazineDepotOptions::kUnbounded;
   const size_t limit = options_.max_idle - reserved_ + extra_idle_;
   return limit > idle_.size() ? limit - idle_.size() : 0;
 }
@@ -383,12 +389,39 @@ MagazineDepot::Grant MagazineDepot::GrantBuild(CallSite site) {
   return {.may_build = true};
 }
 
-// From the first other thread that has some.
-void MagazineDepot::StealFromOthers(const Magazine* own, size_t max_items) {
+// From the first other thread that has some. False: it found none.
+bool MagazineDepot::StealFromOthers(const Magazine* own, size_t max_items) {
   for (Magazine* m = with_quota_; m != nullptr; m = m->next_with_quota) {
     if (m == own || m->slots.idle() == 0 || !m->slots.Shut()) continue;
-    if (m->slots.Steal(max_items, [this](void* item) { PushIdle(item); }) > 0) return;
+    if (m->slots.Steal(max_items, [this](void* item) { PushIdle(item); }) > 0) return true;
   }
+  return false;
+}
+
+// Steals nothing only if all magazines were empty at one moment. One pass does not show that: an
+// owner that it has passed may put an item, before the next owner takes its last one.
+void MagazineDepot::StealUnlessAllInUse(const Magazine* own, size_t max_items) {
+  const uint64_t words = SumWords();
+  if (StealFromOthers(own, max_items) || SumWords() == words) return;
+  for (Magazine* m = with_quota_; m != nullptr; m = m->next_with_quota) {
+    if (m != own) m->slots.ShutWithoutBarrier();
+  }
+  if (!MachineAtomics::BarrierOnEveryThread()) return;
+  for (Magazine* m = with_quota_; m != nullptr; m = m->next_with_quota) {
+    m->earlier_word = m->slots.word();
+  }
+  const auto keep = [this](void* item) { PushIdle(item); };
+  for (Magazine* m = with_quota_; m != nullptr; m = m->next_with_quota) {
+    if (m != own && m->slots.Steal(max_items, keep, m->earlier_word) > 0) return;
+  }
+}
+
+uint64_t MagazineDepot::SumWords() const {
+  uint64_t sum = 0;
+  for (const Magazine* m = with_quota_; m != nullptr; m = m->next_with_quota) {
+    sum += m->slots.word();
+  }
+  return sum;
 }
 
 // Somebody waits: whoever puts next comes to the depot with it.

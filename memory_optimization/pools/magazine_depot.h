@@ -6,9 +6,10 @@
 // other threads' magazines are not lost: at the bound they are stolen back, so a caller is refused
 // only when `max_items` are really in use.
 //
-// A magazine's quota grows on demand, and all quotas together are at most half of `max_idle`. The
-// depot reclaims the quota and the items of an idle thread, and ignores it until it comes back. So
-// a thread locks on every call only while more than `max_idle` / 2 threads are active.
+// A magazine's quota grows on demand, and all quotas together are at most half of `max_idle`. When
+// no quota is free, or `max_items` exist, the depot reclaims the quota and the items of an idle
+// thread, and ignores it until it comes back. So a thread locks on every call only while more than
+// `max_idle` / 2 threads are active.
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_POOLS_MAGAZINE_DEPOT_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_POOLS_MAGAZINE_DEPOT_H_
 
@@ -118,7 +119,8 @@ class MagazineDepot {
   // Disposes of one item that only that allowance keeps. False: there is none.
   bool ShrinkExtra() { return DisposeAbove(0); }
 
-  // From now on, until Seal(false), leave to build aborts naming the call site.
+  // From now on, until Seal(false), leave to build aborts naming the call site. Nothing could
+  // replace an idle item then, so none is disposed of, whatever the limits say.
   void Seal(bool sealed) { seal_.Set(sealed); }
   // For items built without leave (AddIdle).
   void CheckMayGrow(CallSite site) const { seal_.CheckMayGrow(options_.name, site); }
@@ -162,7 +164,9 @@ class MagazineDepot {
   void Refill(Magazine& own);
   bool Keep(void* item, Magazine* own);
   Grant GrantBuild(CallSite site);
-  void StealFromOthers(const Magazine* own, size_t max_items);
+  bool StealFromOthers(const Magazine* own, size_t max_items);
+  void StealUnlessAllInUse(const Magazine* own, size_t max_items);
+  uint64_t SumWords() const;
   void DivertPuts();
 
   // In a forked child: the other threads are gone.

@@ -26,6 +26,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "memory_optimization/threads/atomics.h"
@@ -110,11 +111,19 @@ class MagazineSlots {
     return !Orders::kBarrier || Atomics::BarrierOnEveryThread();
   }
 
+  // Thief. Like Shut(), but the caller issues the barrier, which may serve many magazines.
+  void ShutWithoutBarrier() { shut_.store(1, Atomics::kAnnounce); }
+
   // Thief, after Shut(). Calls `take` with up to half of the items (rounded up, at most
   // `max_items`), the coldest first. Returns how many.
+  //
+  // `earlier` is a word() that was read after the barrier. Any take since then is only attempted,
+  // so the last item is stolen from that too. A result of 0 then means empty ever since `earlier`.
   template <class Take>
-  uint32_t Steal(size_t max_items, Take take) {
-    const uint32_t left = Unstolen(HeightOf(word_.load(Orders::kObserve)));
+  uint32_t Steal(size_t max_items, Take take, std::optional<uint64_t> earlier = std::nullopt) {
+    const uint64_t word = word_.load(Orders::kObserve);
+    const bool is_last_attempted = earlier.value_or(word) != word && HeightOf(word) == stolen_;
+    const uint32_t left = is_last_attempted ? 1 : Unstolen(HeightOf(word));
     const auto wanted = static_cast<uint32_t>(std::min<size_t>((left + 1) / 2, max_items));
     for (uint32_t i = 1; i <= wanted; ++i) take(static_cast<Item>(items_[stolen_ + i]));
     stolen_ = stolen_ + wanted;
@@ -172,6 +181,8 @@ class MagazineSlots {
 
   // Holding the mutex, any thread; readings that may be out by the owner's operation under way.
   uint32_t idle() const { return Unstolen(stacked()); }
+  // Grows with each take and put of the owner.
+  uint64_t word() const { return word_.load(Orders::kObserve); }
   // Fewest items stacked since MarkLowest.
   uint32_t lowest() const { return lowest_.load(std::memory_order_relaxed); }
   // Takes that succeeded here, ever.

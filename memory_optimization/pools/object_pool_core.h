@@ -158,6 +158,7 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
   std::string_view name() const override { return name_; }
   const PoolConfig& config() const { return config_; }
   void Seal(bool sealed) override { depot_.Seal(sealed); }
+  bool is_exempt_from_registry_seal() const override { return config_.exempt_from_registry_seal; }
   size_t TrimIdle() override { return depot_.Trim(config_.min_size); }
   PoolStats Stats() const override {
     PoolStats stats = depot_.Stats();

@@ -37,7 +37,9 @@ size_t PoolRegistry::size() const {
 void PoolRegistry::Seal(bool sealed) {
   const std::lock_guard lock(mutex_);
   is_sealed_ = sealed;
-  for (const Entry& entry : entries_) entry.source->Seal(sealed);
+  for (const Entry& entry : entries_) {
+    if (!entry.source->is_exempt_from_registry_seal()) entry.source->Seal(sealed);
+  }
 }
 
 size_t PoolRegistry::TrimIdle() {
@@ -58,7 +60,7 @@ size_t PoolRegistry::TrimIdle() {
 
 PoolRegistry::Entries::iterator PoolRegistry::Add(PoolStatsSource* source) {
   const std::lock_guard lock(mutex_);
-  if (is_sealed_) source->Seal(true);
+  if (is_sealed_ && !source->is_exempt_from_registry_seal()) source->Seal(true);
   return entries_.emplace(entries_.end(), source);
 }
 

@@ -122,7 +122,9 @@ class LocalClient {
     static memory::ObjectPool<CallbackCall>& Pool() {
       static auto& pool = *new memory::ObjectPool<CallbackCall>(
           absl::StrCat("local_", Response::descriptor()->name()),
-          {.max_size = kMaxIdleCalls, .on_exhausted = memory::OnExhausted::kHeap});
+          {.max_size = kMaxIdleCalls,
+           .on_exhausted = memory::OnExhausted::kHeap,
+           .exempt_from_registry_seal = true});
       return pool;
     }
 

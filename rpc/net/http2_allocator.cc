@@ -26,7 +26,8 @@ struct alignas(std::max_align_t) Header {
 memory::BufferPool& Pool() {
   static auto& pool = *new memory::BufferPool({.name = "http2",
                                                .max_block_bytes = kMaxPooledBytes,
-                                               .max_retained_bytes = kMaxIdleBytesPerClass});
+                                               .max_retained_bytes = kMaxIdleBytesPerClass,
+                                               .exempt_from_registry_seal = true});
   return pool;
 }
 

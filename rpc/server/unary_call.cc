@@ -8,9 +8,13 @@
 namespace blixard::rpc {
 
 UnaryCall::Pool::Pool(std::string_view name)
-    : small(name, {.min_size = 16, .max_size = 4096, .on_exhausted = memory::OnExhausted::kHeap}),
-      roomy(std::string(name) + "_roomy",
-            {.max_size = 2 * kMaxRoomyCalls, .on_exhausted = memory::OnExhausted::kHeap}) {}
+    : small(name, {.min_size = 16,
+                   .max_size = 4096,
+                   .on_exhausted = memory::OnExhausted::kHeap,
+                   .exempt_from_registry_seal = true}),
+      roomy(std::string(name) + "_roomy", {.max_size = 2 * kMaxRoomyCalls,
+                                           .on_exhausted = memory::OnExhausted::kHeap,
+                                           .exempt_from_registry_seal = true}) {}
 
 UnaryCall* UnaryCall::Acquire(const UnaryMethod& method, Pool* pool) {
   UnaryCall* call = nullptr;

@@ -64,7 +64,8 @@ class PlacementCalls::Pending : public raft::ProposalListener {
     static auto& pool = *new memory::ObjectPool<Pending>(
         "pending_call", {.min_size = 64,
                          .max_size = raft::kMaxLiveProposals,
-                         .on_exhausted = memory::OnExhausted::kHeap});
+                         .on_exhausted = memory::OnExhausted::kHeap,
+                         .exempt_from_registry_seal = true});
     return pool;
   }
 

@@ -32,9 +32,11 @@ grpc::Status RefusedReadStatus(const absl::Status& refused) {
 class ReadQueue::Read final : public raft::ReadListener {
  public:
   static memory::ObjectPool<Read>& Pool() {
-    static auto& pool = *new memory::ObjectPool<Read>(
-        "waiting_read",
-        {.min_size = 16, .max_size = kPooledReads, .on_exhausted = memory::OnExhausted::kHeap});
+    static auto& pool =
+        *new memory::ObjectPool<Read>("waiting_read", {.min_size = 16,
+                                                       .max_size = kPooledReads,
+                                                       .on_exhausted = memory::OnExhausted::kHeap,
+                                                       .exempt_from_registry_seal = true});
     return pool;
   }
 

@@ -82,9 +82,11 @@ void VmConfig::Reset() noexcept {
 }
 
 memory::Pooled<VmConfig> internal::AcquireScratchVmConfig() {
-  static auto& pool = *new memory::ObjectPool<VmConfig>(
-      "scratch_vm_config",
-      {.min_size = 4, .max_size = 256, .on_exhausted = memory::OnExhausted::kHeap});
+  static auto& pool = *new memory::ObjectPool<VmConfig>("scratch_vm_config",
+                                                        {.min_size = 4,
+                                                         .max_size = 256,
+                                                         .on_exhausted = memory::OnExhausted::kHeap,
+                                                         .exempt_from_registry_seal = true});
   return pool.Acquire();
 }
 

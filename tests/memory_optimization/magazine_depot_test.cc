@@ -238,6 +238,39 @@ TEST(MagazineDepotTest, TrimSparesWhatIsAsked) {
   EXPECT_EQ(depot.Stats().idle, 20u);
 }
 
+TEST(MagazineDepotTest, ASealedDepotDisposesOfNothing) {
+  Numbers numbers;
+  MagazineDepot depot(numbers.Options({.max_idle = 10}));
+  depot.SetExtraIdle(20);
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(depot.Take().may_build);
+  depot.Seal(true);
+  for (int i = 0; i < 50; ++i) depot.Put(numbers.item(i));
+  depot.SetExtraIdle(0);
+  EXPECT_EQ(depot.Trim(0), 0U);
+  EXPECT_EQ(depot.Stats().idle, 50U);
+  depot.Seal(false);
+  EXPECT_EQ(depot.Trim(0), 50U);
+}
+
+TEST(MagazineDepotTest, ARestingThreadKeepsItsItemsWhileNothingIsShort) {
+  Numbers numbers;
+  MagazineDepot depot(numbers.Options({.max_items = 1000}));
+  Fill(depot, numbers, 16);
+  std::thread([&] {
+    std::vector<void*> held(500);
+    int built = 16;
+    for (int round = 0; round < 300; ++round) {
+      for (void*& item : held) {
+        const MagazineDepot::Grant grant = depot.Take();
+        item = grant.may_build ? numbers.item(built++) : grant.item;
+      }
+      for (void* item : held) depot.Put(item);
+    }
+  }).join();
+  EXPECT_EQ(depot.FindOwnMagazine()->slots.idle(), 16U);
+  EXPECT_EQ(depot.CountItems(), 516U);
+}
+
 // A thread that only puts never comes to the depot; what it holds must still be found, again and
 // again.
 TEST(MagazineDepotTest, WhatAThreadPutsAfterATheftCanBeStolenToo) {

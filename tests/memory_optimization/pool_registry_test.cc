@@ -74,6 +74,30 @@ TEST(PoolRegistryDeathTest, SealHoldsForPoolsOfNowAndOfLater) {
   EXPECT_TRUE(open.Acquire());
 }
 
+TEST(PoolRegistryDeathTest, SealSkipsExemptPoolsOfNowAndOfLater) {
+  ObjectPool<int> early("early", {.exempt_from_registry_seal = true});
+  PoolRegistry::Global().Seal();
+  BufferPool late({.exempt_from_registry_seal = true});
+  EXPECT_TRUE(early.Acquire());
+  EXPECT_TRUE(late.Acquire(100).ok());
+  EXPECT_EQ(early.TrimIdle(), 1U);
+  early.Seal();
+  PoolRegistry::Global().Seal(false);
+  EXPECT_DEATH((void)early.Acquire(), "pool \"early\" is sealed");
+}
+
+TEST(PoolRegistryDeathTest, TrimIdleSparesSealedPools) {
+  ObjectPool<int> objects("objects");
+  BufferPool buffers({.name = "payloads"});
+  ASSERT_TRUE(objects.Acquire() && buffers.Acquire(1000).ok());
+  PoolRegistry::Global().Seal();
+  EXPECT_EQ(PoolRegistry::Global().TrimIdle(), 0U);
+  EXPECT_TRUE(objects.Acquire() && buffers.Acquire(1000).ok());
+  EXPECT_DEATH(buffers.Acquire(2000).IgnoreError(), "pool \"payloads\" is sealed");
+  PoolRegistry::Global().Seal(false);
+  EXPECT_GE(PoolRegistry::Global().TrimIdle(), 2U);
+}
+
 struct PoolOwner {
   ObjectPool<int> inner{"inner"};
 };

@@ -97,7 +97,8 @@ class Answer final : public ProposalListener, public ReadListener {
   // Await or Release must follow.
   static Answer& Acquire() {
     static auto& pool = *new memory::ObjectPool<Answer>(
-        "raft_blocking_call", {.on_exhausted = memory::OnExhausted::kGrow});
+        "raft_blocking_call",
+        {.on_exhausted = memory::OnExhausted::kGrow, .exempt_from_registry_seal = true});
     memory::Pooled<Answer> guard = pool.Acquire();
     Answer& answer = *guard;
     answer.guard_ = std::move(guard);

@@ -32,7 +32,8 @@ ProposalPipeline::ProposalPipeline(const ReplicaConfig& config, RawNode& node, P
       node_(node),
       planner_(planner),
       latencies_(latencies),
-      batches_(kBatchBudget.pool, kBatchBudget.Configure({.min_size = 64})) {}
+      batches_(kBatchBudget.pool,
+               kBatchBudget.Configure({.min_size = 64, .exempt_from_registry_seal = true})) {}
 
 bool ProposalPipeline::wants_proposals() const {
   if (node_.role() != Role::kLeader) return backlog_.empty();

@@ -6,7 +6,9 @@ namespace blixard::raft {
 
 memory::BufferPool& SharedPagePool() {
   static memory::NoDestructor<memory::BufferPool> pool(
-      memory::BufferPoolOptions{.name = "state_page", .max_block_bytes = kSharedPageBytes});
+      memory::BufferPoolOptions{.name = "state_page",
+                                .max_block_bytes = kSharedPageBytes,
+                                .exempt_from_registry_seal = true});
   return *pool;
 }
 

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <mutex>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -75,7 +76,9 @@ class Pool {
   Item* TakeElsewhere(size_t max_items) {
     const std::lock_guard lock(mutex_);
     if (depot_count_ == 0 && slots_.Shut()) {
-      slots_.Steal(max_items, [this](Item* item) { PushIdle(item); });
+      std::optional<uint64_t> earlier;
+      if (max_items == 1) earlier = slots_.word();  // as a final pass does
+      slots_.Steal(max_items, [this](Item* item) { PushIdle(item); }, earlier);
     }
     Item* item = PopIdle();
     if (item != nullptr) Hold(*item);
@@ -263,6 +266,10 @@ std::vector<SpareOrder> SpareOrders() {
                     .operation = Operation::kStore,
                     .nth = 0,
                     .reason = "needed only in magazine_reclaim"});
+  orders.push_back({.function = "word",
+                    .operation = Operation::kLoad,
+                    .nth = 0,
+                    .reason = "orders the readings of several magazines"});
   return orders;
 }
 
