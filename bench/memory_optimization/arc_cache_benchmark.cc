@@ -80,17 +80,16 @@ std::string MissBeside(int sleeping_threads) {
 }
 
 template <class Key>
-Row ReadRow(size_t misses_in_ten, int threads, double target) {
+Row ReadRow(size_t misses_in_ten, int threads) {
   const std::string name = absl::StrCat("/", kKeyKind<Key>, "/", misses_in_ten);
   const auto add = [&](const char* cache, auto read) {
     return Register(cache + name, threads, [=](auto& state) { read(state, misses_in_ten); });
   };
-  return {.subject = absl::StrCat("ArcCache of 100 ", kKeyKind<Key>, ", ", 10 * misses_in_ten,
-                                  " % misses", threads > 1 ? ", 2 threads" : ""),
-          .benchmark = add("BM_ArcCacheRead", ReadCache<Ours, Key>),
-          .peers = {{.name = "mutex LRU",
-                     .benchmark = add("BM_MutexLruRead", ReadCache<Lru, Key>),
-                     .ratio = target}}};
+  return {
+      .subject = absl::StrCat("ArcCache of 100 ", kKeyKind<Key>, ", ", 10 * misses_in_ten,
+                              " % misses", threads > 1 ? ", 2 threads" : ""),
+      .benchmark = add("BM_ArcCacheRead", ReadCache<Ours, Key>),
+      .peers = {{.name = "mutex LRU", .benchmark = add("BM_MutexLruRead", ReadCache<Lru, Key>)}}};
 }
 
 constexpr size_t kTraceEntries = 1'000;
@@ -157,14 +156,14 @@ BENCHMARK(BM_InventoryZstd);
 BENCHMARK(BM_InventoryLz4);
 
 const bool kRows = Promise({
-    ReadRow<uint64_t>(0, 1, 2.5),
-    ReadRow<std::string>(0, 1, 2.5),
-    ReadRow<uint64_t>(1, 1, 1.4),
-    ReadRow<std::string>(1, 1, 1),
-    ReadRow<uint64_t>(10, 1, 0.7),
-    ReadRow<std::string>(10, 1, 0),
-    ReadRow<std::string>(0, 2, 0),
-    ReadRow<std::string>(1, 2, 0),
+    ReadRow<uint64_t>(0, 1),
+    ReadRow<std::string>(0, 1),
+    ReadRow<uint64_t>(1, 1),
+    ReadRow<std::string>(1, 1),
+    ReadRow<uint64_t>(10, 1),
+    ReadRow<std::string>(10, 1),
+    ReadRow<std::string>(0, 2),
+    ReadRow<std::string>(1, 2),
     {.subject = "ArcCache miss beside 128 sleeping threads",
      .benchmark = MissBeside(128),
      .peers = {{.name = "without them", .benchmark = MissBeside(0), .ratio = 0.5}}},

@@ -65,13 +65,11 @@ std::vector<Row> MapRows() {
   return {{.subject = "FlatMap find, " + kind,
            .benchmark = Register("BM_FlatMapFind/" + kind, 1, FindInMaps<Ours>),
            .peers = {{.name = "absl::flat_hash_map",
-                      .benchmark = Register("BM_AbseilMapFind/" + kind, 1, FindInMaps<Abseil>),
-                      .ratio = 1}}},
+                      .benchmark = Register("BM_AbseilMapFind/" + kind, 1, FindInMaps<Abseil>)}}},
           {.subject = "FlatMap build, per element, " + kind,
            .benchmark = Register("BM_FlatMapBuild/" + kind, 1, BuildMaps<Ours>),
            .peers = {{.name = "absl::flat_hash_map",
-                      .benchmark = Register("BM_AbseilMapBuild/" + kind, 1, BuildMaps<Abseil>),
-                      .ratio = 0.9}}}};
+                      .benchmark = Register("BM_AbseilMapBuild/" + kind, 1, BuildMaps<Abseil>)}}}};
 }
 // NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 

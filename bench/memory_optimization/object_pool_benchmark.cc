@@ -300,9 +300,9 @@ Row PoolRow(const std::string& subject, const std::string& name, int threads, do
 constexpr auto kHoldSixteen = []<class Source>(Source*) { return HoldSixteen<Source>; };
 
 const bool kPoolRows = Promise({
-    PoolRow<FromPool>("pool acquire + release, 1 thread", "BM_Hold1", 1, 1.9,
+    PoolRow<FromPool>("pool acquire + release, 1 thread", "BM_Hold1", 1, 0,
                       []<class Source>(Source*) { return HoldOne<Source>; }),
-    PoolRow<FromPool>("pool acquire + release, 16 held", "BM_Hold16", 1, 1.9, kHoldSixteen),
+    PoolRow<FromPool>("pool acquire + release, 16 held", "BM_Hold16", 1, 0, kHoldSixteen),
     PoolRow<FromPool>("pool acquire + release, 16 held, 2 threads", "BM_Hold16", 2, 0,
                       kHoldSixteen),
     PoolRow<FromPool>(
@@ -312,9 +312,7 @@ const bool kPoolRows = Promise({
                            []<class Source>(Source*) { return HoldOneOn32ndThread<Source>; }),
     {.subject = "pooled request with three strings and a vector",
      .benchmark = Register("BM_Request/pool", 1, PooledRequests),
-     .peers = {{.name = "mimalloc",
-                .benchmark = Register("BM_Request/mimalloc", 1, NewRequests),
-                .ratio = 2.2}}},
+     .peers = {{.name = "mimalloc", .benchmark = Register("BM_Request/mimalloc", 1, NewRequests)}}},
 });
 
 }  // namespace

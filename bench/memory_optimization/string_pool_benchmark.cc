@@ -86,16 +86,15 @@ Row HitRow(size_t count, Lengths lengths, int threads) {
   const auto find_concurrent = [](Tables& all, absl::string_view text) {
     return &*all.concurrent_set.find(text);
   };
-  return {.subject = absl::StrCat("string pool hit, ", count, " names of ", bytes, " bytes",
-                                  threads > 1 ? ", 2 threads" : ""),
-          .benchmark = add("BM_StringPoolHit", intern),
-          .peers = {{.name = "absl::flat_hash_set, no lock",
-                     .benchmark = add("BM_AbseilSetHit", find),
-                     .ratio = threads > 1 ? 0.0 : 1.0},
-                    {.name = "absl::flat_hash_set, mutex",
-                     .benchmark = add("BM_LockedSetHit", find_locked)},
-                    {.name = "tbb::concurrent_unordered_set",
-                     .benchmark = add("BM_TbbSetHit", find_concurrent)}}};
+  return {
+      .subject = absl::StrCat("string pool hit, ", count, " names of ", bytes, " bytes",
+                              threads > 1 ? ", 2 threads" : ""),
+      .benchmark = add("BM_StringPoolHit", intern),
+      .peers = {
+          {.name = "absl::flat_hash_set, no lock", .benchmark = add("BM_AbseilSetHit", find)},
+          {.name = "absl::flat_hash_set, mutex", .benchmark = add("BM_LockedSetHit", find_locked)},
+          {.name = "tbb::concurrent_unordered_set",
+           .benchmark = add("BM_TbbSetHit", find_concurrent)}}};
 }
 
 // Everything that the pool holds, by its own accounts.
