@@ -51,7 +51,8 @@ struct AllocationReport {
 AllocationReport CollectAllocationReport();
 
 // Live, peak and temporary in a few lines, then a table of the sites with the most bytes and their
-// stacks, each frame as "name module+0xOFFSET". `max_sites`: 0 for all.
+// stacks, each frame as "name module+0xOFFSET". Two tables of up to five sites follow: those with
+// the most live bytes, and with the most allocations. `max_sites` limits each table; 0: no limit.
 std::string ToText(const AllocationReport& report, size_t max_sites = 20);
 
 // {"tracking": ..., "totals": {...}, "sites": [{"frames": [{"address": ..., "symbol": ...,

@@ -1,18 +1,24 @@
+#include <algorithm>
 #include <cstdint>
 #include <fstream>
+#include <functional>
 #include <map>
 #include <sstream>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "memory_optimization/allocation_report.h"
 #include "memory_optimization/tracker/allocation_symbols.h"
 
 namespace blixard::memory {
 namespace {
+
+constexpr size_t kMaxRankedSites = 5;  // by live bytes, and by allocations
 
 const char* NameOf(AllocationTracking tracking) {
   switch (tracking) {
@@ -54,6 +60,24 @@ void AppendSite(const AllocationSite& site, internal::Symbols& symbols, std::str
   }
   if (site.truncated) absl::StrAppend(&text, "        (stack truncated)\n");
   if (site.frames.empty()) absl::StrAppend(&text, "        (call site not known)\n");
+}
+
+// Returns up to `count` sites whose `measure` is above 0, the highest first.
+template <class Measure>
+std::vector<AllocationSite> RankSites(std::vector<AllocationSite> sites, size_t count,
+                                      Measure measure) {
+  std::erase_if(sites, [&](const AllocationSite& site) { return std::invoke(measure, site) <= 0; });
+  std::ranges::stable_sort(sites, std::greater(), measure);
+  sites.resize(std::min(sites.size(), count));
+  return sites;
+}
+
+void AppendTable(absl::string_view title, absl::Span<const AllocationSite> sites,
+                 internal::Symbols& symbols, std::string& text) {
+  if (sites.empty()) return;
+  absl::StrAppendFormat(&text, "%12s %14s %10s %14s %11s   %s\n", "allocations", "bytes", "live",
+                        "live bytes", "temporary", title);
+  for (const AllocationSite& site : sites) AppendSite(site, symbols, text);
 }
 
 // The characters that JSON does not take as they are; symbols have no others below a space.
@@ -104,13 +128,14 @@ std::string ToText(const AllocationReport& report, size_t max_sites) {
     absl::StrAppendFormat(&text, "%d allocations found the table of sites full, %d had no note\n",
                           report.without_site, report.without_note);
   }
-  absl::StrAppendFormat(&text, "%12s %14s %10s %14s %11s   of %d call sites\n", "allocations",
-                        "bytes", "live", "live bytes", "temporary", report.sites.size());
-  size_t shown = 0;
-  for (const AllocationSite& site : report.sites) {
-    if (max_sites != 0 && ++shown > max_sites) break;
-    AppendSite(site, symbols, text);
-  }
+  const size_t shown = max_sites == 0 ? report.sites.size() : max_sites;
+  const size_t ranked = std::min(shown, kMaxRankedSites);
+  AppendTable(absl::StrCat("of ", report.sites.size(), " call sites"),
+              absl::MakeConstSpan(report.sites).subspan(0, shown), symbols, text);
+  AppendTable("the most live bytes", RankSites(report.sites, ranked, &AllocationSite::live_bytes),
+              symbols, text);
+  AppendTable("the most allocations", RankSites(report.sites, ranked, &AllocationSite::allocations),
+              symbols, text);
   return text;
 }
 

@@ -14,7 +14,9 @@
 #include <thread>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "memory_optimization/allocation_report.h"
 #include "memory_optimization/allocation_switch.h"
 #include "memory_optimization/allocation_tracker.h"
@@ -134,6 +136,34 @@ TEST_F(AllocationSitesTest, AStackIsMarkedOnlyIfItHadMoreFrames) {
     EXPECT_NE(ToJson(report).find(is_cut ? "\"truncated\": true" : "\"truncated\": false"),
               std::string::npos);
   }
+}
+
+TEST(AllocationTextTest, AlsoRanksSitesByLiveBytesAndByCount) {
+  AllocationReport report;
+  for (uint64_t i = 0; i < 30; ++i) {
+    const uint64_t bytes = 100'000 - i;
+    report.sites.push_back({.frames = {0x100 + i},
+                            .allocations = 9,
+                            .bytes = bytes,
+                            .frees = 9,
+                            .freed_bytes = bytes});
+  }
+  report.sites.push_back(
+      {.frames = {0x30}, .allocations = 500, .bytes = 500, .frees = 500, .freed_bytes = 500});
+  report.sites.push_back({.frames = {0x10}, .allocations = 2, .bytes = 200, .freed_bytes = 190});
+  report.sites.push_back({.frames = {0x20}, .allocations = 1, .bytes = 100});
+  const auto outline = [&report](size_t max_sites) {
+    std::string frames;
+    for (const absl::string_view line : absl::StrSplit(ToText(report, max_sites), '\n')) {
+      if (absl::StartsWith(line, "        0x")) absl::StrAppend(&frames, line.substr(8), " ");
+      if (absl::EndsWith(line, "the most live bytes")) frames += "live: ";
+      if (absl::EndsWith(line, "the most allocations")) frames += "count: ";
+    }
+    return frames;
+  };
+  EXPECT_EQ(outline(1), "0x100 live: 0x20 count: 0x30 ");
+  EXPECT_TRUE(outline(20).ends_with("0x113 live: 0x20 0x10 count: 0x30 0x100 0x101 0x102 0x103 "))
+      << outline(20);
 }
 
 TEST_F(AllocationSitesTest, AFrameHasItsModuleAndTheOffsetOfItsCall) {
