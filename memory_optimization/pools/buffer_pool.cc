@@ -40,6 +40,23 @@ std::vector<std::unique_ptr<BufferSizeClass>> MakeClasses(BufferPool* pool) {
   return classes;
 }
 
+// The errors of Acquire are not inlined, so that it needs no stack for their messages.
+[[gnu::noinline]] absl::StatusOr<Buffer> TooLargeError(const BufferPoolOptions& options,
+                                                       size_t size_bytes) {
+  return absl::InvalidArgumentError(absl::StrCat("size_bytes: want <= ", options.max_block_bytes,
+                                                 " (buffer pool ", options.name, "), got ",
+                                                 size_bytes));
+}
+
+[[gnu::noinline]] absl::StatusOr<Buffer> NoRoomError(const BufferSizeClass& home,
+                                                     size_t existing_bytes) {
+  const BufferPoolOptions& options = home.pool->options();
+  return absl::ResourceExhaustedError(
+      absl::StrCat("size_bytes: want room for a block of ", home.block_bytes, " in buffer pool ",
+                   options.name, " (max_live_bytes ", options.max_live_bytes, ", in existence ",
+                   existing_bytes, ") and on the heap, got none"));
+}
+
 }  // namespace
 
 namespace internal {
@@ -74,22 +91,14 @@ BufferPool& BufferPool::Default() {
 }
 
 absl::StatusOr<Buffer> BufferPool::Acquire(size_t size_bytes) {
-  if (size_bytes > options_.max_block_bytes) [[unlikely]] {
-    return absl::InvalidArgumentError(absl::StrCat("size_bytes: want <= ", options_.max_block_bytes,
-                                                   " (buffer pool ", options_.name, "), got ",
-                                                   size_bytes));
-  }
+  if (size_bytes > options_.max_block_bytes) [[unlikely]]
+    return TooLargeError(options_, size_bytes);
   BufferSizeClass& home = ClassFor(size_bytes);
   const MagazineDepot::Grant grant = home.depot.Take();
   auto* block = static_cast<SharedBlock*>(grant.item);
   if (block == nullptr) [[unlikely]] {
     block = Build(home);
-    if (block == nullptr) {
-      return absl::ResourceExhaustedError(absl::StrCat(
-          "size_bytes: want room for a block of ", home.block_bytes, " in buffer pool ",
-          options_.name, " (max_live_bytes ", options_.max_live_bytes, ", in existence ",
-          bytes_.load(std::memory_order_relaxed), ") and on the heap, got none"));
-    }
+    if (block == nullptr) return NoRoomError(home, bytes_.load(std::memory_order_relaxed));
   }
   block->references.Start();
   block->size = 0;
