@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <future>
+#include <memory>
 #include <string>
 #include <thread>
 #include <utility>
@@ -148,32 +149,44 @@ TEST_F(StoreTest, BackupThatBeginsDuringAnInstallHasOneState) {
   EXPECT_EQ(Get("key99").size(), 4096u);
 }
 
+constexpr uint64_t kCheckedKeys = 12;
+
 std::string NextCommand(memory::SplitMix& random, raft::FeatureLevel) {
   constexpr const char* kVerbs[] = {"put", "put", "increment", "increment", "delete"};
   constexpr const char* kValues[] = {"", "", "", " 7", " two words", " 9223372036854775807"};
   const char* const verb = kVerbs[random.Below(std::size(kVerbs))];
-  const uint64_t key = random.Below(12);
+  const uint64_t key = random.Below(kCheckedKeys);
   return absl::StrCat(verb, " key", key, kValues[random.Below(std::size(kValues))]);
 }
 
+std::string GetAllKeys(Store& store) {
+  std::string text;
+  for (uint64_t key = 0; key < kCheckedKeys; ++key) {
+    const auto value = store.Get(absl::StrCat("key", key)).value();
+    if (value.has_value()) absl::StrAppend(&text, key, "=", *value, "\n");
+  }
+  return text;
+}
+
 raft::CheckedReplica OpenChecked(const std::string& path) {
-  return {.state_machine = Store::Open(path).value(),
-          .reopen = [path] { return OpenChecked(path); }};
+  const std::shared_ptr<Store> store = Store::Open(path).value();
+  return {.state_machine = store,
+          .reopen = [path] { return OpenChecked(path); },
+          .read = [store] { return GetAllKeys(*store); }};
 }
 
 TEST(StoreCheckerTest, PassesWithAndWithoutCheckpoints) {
   const VolatileDirectory directory;
   int files = 0;
   const auto create = [&] { return OpenChecked(absl::StrCat(directory.path(), "/", ++files)); };
-  const uint64_t seed = TestSeed();
-  for (const auto& [checkpoints, offset] :
-       {std::pair{false, 0U}, {true, 0U}, {true, 1U}, {true, 2U}}) {
+  for (const bool checkpoints : {false, true}) {
     EXPECT_THAT(raft::CheckStateMachine({.create = create,
                                          .next_request = NextCommand,
-                                         .seed = seed + offset,
+                                         .seed = TestSeed(),
                                          .steps = 300,
                                          .config = {.checkpoints = checkpoints},
-                                         .replay_delay = absl::ZeroDuration()}),
+                                         .replay_delay = absl::ZeroDuration(),
+                                         .runs = 10}),
                 IsOk());
   }
 }
