@@ -35,9 +35,9 @@ class Planner {
 
   // Decides a prefix of `requests` and writes them as the payload of the entry that will stand at
   // `index`. Returns how many it took, at least 1 and no more than fit into `payload.capacity()`;
-  // request i becomes position i of the batch. The entry is then appended without fail.
-  // Only between BeginTerm and EndTerm. `requests` is not empty, and every request fits alone
-  // (ReplicaConfig::max_request_bytes).
+  // request i becomes position i of the batch. The entry is then appended without fail, so an empty
+  // payload aborts the process. Only between BeginTerm and EndTerm. `requests` is not empty, and
+  // every request fits alone (ReplicaConfig::max_request_bytes).
   //
   // A decision can be far larger than its request, and must never be cut. So choose, undo what
   // choosing changed, check the decision's size, and then book it in the planned state with the

@@ -35,7 +35,8 @@ absl::StatusOr<std::string> ResultOf(const RaftProposal& proposal, ProposalEnd e
     case ProposalEnd::kRefused:
       return absl::FailedPreconditionError("this replica is not the leader or is shutting down");
     case ProposalEnd::kUnknown:
-      return absl::UnknownError("leadership was lost before the proposal was applied");
+      return absl::UnknownError(
+          "leadership was lost before the proposal was applied, or the replica stopped");
   }
   LOG(FATAL) << "no such end: " << static_cast<int>(end);
 }

@@ -225,7 +225,7 @@ void ProposalPipeline::ProposeEntry() {
     latencies_.Record(Stage::kQueue, {.begin_ns = proposal->queued_ns, .end_ns = plan_begun_ns_});
   }
   absl::StatusOr<EntryId> entry = node_.Propose(std::move(payload));
-  CHECK(entry.ok()) << "the room was there before planning: " << entry.status();
+  CHECK(entry.ok()) << "the planner wrote an empty or oversized payload: " << entry.status();
   batch->entry = *entry;
   unplanned_of_wave_ -= std::min(unplanned_of_wave_, batch->proposals.size());
   if (distance_ns_ > kNearNs) {  // each entry is a wave of its own
