@@ -47,6 +47,8 @@ void RawNode::HandleReadIndex(const Message& request) {
 void RawNode::HandleReadIndexReply(const Message& reply) {
   const ReadToken token{reply.context};
   if (!forwarded_reads_.Take(token)) return;
+  // The index was the leader's commit index. Otherwise the read might wait for the next heartbeat.
+  if (!reply.reject) state_.log.CommitTo(std::min(reply.log.index, in_term_.verified));
   state_.ready.Answer({.token = token, .refused = reply.reject, .index = reply.log.index});
 }
 

@@ -43,6 +43,21 @@ TEST(LeadershipScenariosTest, S9_AnswersOfEarlierRoundsConfirmNothing) {
   EXPECT_EQ(node.reads()[0].token, token);
 }
 
+// Otherwise the read would wait for the next heartbeat.
+TEST(LeadershipScenariosTest, FollowersReadCommitsWhatItsLeaderHasVerified) {
+  for (const bool is_refused : {false, true}) {
+    DrivenNode node(ConfigOfOne(), LogOf(3, InTerm({1}), CommandsOf({1}, {1}, {5})));
+    // Entries 4 and 5 are of an earlier leader, and may not be this one's.
+    node.Take(AppendFrom({.term = 2}, {.term = {1}, .index = {3}}, {}, {1}));
+    Message reply = From({.term = 2}, MessageType::kReadIndexReply);
+    reply.context = static_cast<uint64_t>(*node->ReadIndex());
+    reply.log.index = {5};
+    reply.reject = is_refused;
+    node.Take(reply);
+    EXPECT_EQ(node->commit_index().value, is_refused ? 1U : 3U);
+  }
+}
+
 TEST(LeadershipScenariosTest, S9_TokensOfTwoLivesDiffer) {
   RawNodeConfig config = ConfigOfOne();
   std::vector<ReadToken> tokens;
