@@ -25,7 +25,8 @@ namespace blixard::raft {
 // error: it is not and never will be. kFailedPrecondition when this replica does not lead (any
 // more), otherwise as Replica::Propose. Any thread, but not from a listener.
 // Without a limit this may wait as long as a leader keeps its office and cannot apply, as while the
-// disk of its log is full.
+// disk of its log is full. With ReplicaConfig::forwards_proposals, any replica returns the leader's
+// outcome or refusal, but shows the write only after AwaitReadable.
 absl::StatusOr<std::string> ProposeAndWait(Replica& replica, absl::string_view request,
                                            absl::Duration limit = absl::InfiniteDuration());
 

@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "memory_optimization/object_pool.h"
+#include "raft/core/types.h"
 #include "raft/runtime/pool_budgets.h"
 #include "raft/runtime/replica/proposal_share.h"
 
@@ -14,7 +15,8 @@ namespace blixard::raft {
 
 struct RaftProposal;
 
-// How a proposal ended. Every accepted proposal ends exactly once, in one of these ways.
+// How a proposal ended. Every accepted proposal ends exactly once, in one of these ways. For a
+// forwarded one, RaftProposal::reason may name another cause.
 enum class ProposalEnd {
   kCommitted,  // applied; `outcome` holds what the state machine said
   kRefused,    // never entered the log: this replica does not lead, or stops; send it elsewhere
@@ -37,6 +39,14 @@ struct RaftProposal {
   uint64_t queued_ns = 0;                // when the replica took it
   ProposalListener* listener = nullptr;  // not owned; outlives the proposal; null = nobody asks
   ProposalShare* share = nullptr;        // for TakeFrom only
+  // Why a forwarded proposal was refused or ended as unknown, e.g. the leader's kResourceExhausted
+  // for a full queue. OK if ProposalEnd says all.
+  absl::Status reason = absl::OkStatus();
+  // For the library only: identifies a forwarded proposal. The replica is set only at the leader.
+  struct Origin {
+    ReplicaId replica = kNoReplica;
+    uint64_t token = 0;
+  } origin = {};
 
   void Reset();  // gives the share back
 

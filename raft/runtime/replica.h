@@ -68,7 +68,9 @@ class Replica : public MessageReceiver {
   // left as it was and the listener is not called: kFailedPrecondition when this replica does not
   // lead, kResourceExhausted when the queue is full, the disk almost, or this replica's share of
   // the process's proposals used up, kInvalidArgument when the request is empty or larger than
-  // max_request_bytes, kUnavailable when the replica has stopped.
+  // max_request_bytes, kUnavailable when the replica has stopped. With
+  // ReplicaConfig::forwards_proposals, it is enough to know a leader, whose refusal then arrives
+  // through the listener.
   virtual absl::Status Propose(memory::Pooled<RaftProposal>& proposal) = 0;
 
   // Asks for a linearizable read (thesis 6.4): `read.listener` is told once when the state machine

@@ -32,8 +32,10 @@ struct ReplicaConfig {
   absl::Duration tick = absl::Milliseconds(50);
   uint32_t election_ticks = 10;  // without a leader for this to twice this long: campaign
   uint32_t heartbeat_ticks = 1;
-  uint32_t priority = kHighestPriority;  // see RawNodeConfig
-  LeaseConfig lease = {};                // reads without a round trip; the same on all replicas
+  // See RawNodeConfig. A voter with 0 never campaigns, so the group has no leader while only that
+  // voter has the newest entry. For a small or remote third machine, set `tie_breaker` instead.
+  uint32_t priority = kHighestPriority;
+  LeaseConfig lease = {};  // reads without a round trip; the same on all replicas
 
   // The leader raises the group to what every member's version knows (raft/core/feature_level.h),
   // and from then on no member can go back to the version before. Set on any member, this holds the
@@ -96,6 +98,12 @@ struct ReplicaConfig {
   // the start, whichever is more. It never takes more than half of the free space beyond twice the
   // reserve. With 0, a peer gets a snapshot whenever its entries have left the leader's memory.
   std::optional<uint64_t> max_catch_up_bytes = std::nullopt;
+  // For a full voter that should lead only while no other can. It campaigns last, and hands over
+  // once a voter that is no tie-breaker is fit and has caught up. `priority` is ignored.
+  bool tie_breaker = false;
+  // A follower or learner sends its proposals to the leader, which must set this too. Each is
+  // executed at most once, and ends within ten election timeouts. See docs/raft.md.
+  bool forwards_proposals = false;
 
   // InvalidArgument naming the field, what is wanted and what was given.
   absl::Status Validate() const;

@@ -21,7 +21,8 @@ SendQueue::Class SendQueue::ClassOf(const raft::Message& message) {
   const bool follows_log = message.type == raft::MessageType::kAppend ||
                            message.type == raft::MessageType::kSnapshot ||
                            message.type == raft::MessageType::kTimeoutNow;
-  return follows_log ? Class::kEntries : Class::kControl;
+  // A forwarded proposal or its outcome must not delay heartbeats.
+  return follows_log || message.payload.size() > 0 ? Class::kEntries : Class::kControl;
 }
 
 SendQueue::Class SendQueue::ClassOf(absl::string_view frame) {

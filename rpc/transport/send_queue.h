@@ -24,7 +24,7 @@ class SendQueue {
  public:
   enum class Class : uint8_t {
     kControl,   // votes, heartbeats, reads, replies and snapshot acknowledgements
-    kEntries,   // appends, and the messages that should not overtake them
+    kEntries,   // appends, the messages that should not overtake them, and notes with a payload
     kSnapshots  // chunks
   };
   static Class ClassOf(const raft::Message& message);

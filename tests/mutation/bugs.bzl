@@ -1696,4 +1696,100 @@ BUGS = [
             ),
         ],
     ),
+
+    # Forwarded proposals: P1 at most once, P2 a refusal is final, P3 an outcome reaches only its own caller.
+    _bug(
+        "kP1TakesRepeatedNote",
+        "the leader does not check the sequence number",
+        tests = [
+            "ForwardingTest.RepeatedNoteIsExecutedOnce",
+            "ForwardingTest.RepeatedNoteIsNotExecutedAfterARestartOfEitherSide",
+        ],
+        edits = [
+            (
+                "raft/runtime:replica/proposal_forwarder.cc",
+                "if (note.values[1] <= last->second) return;",
+                "if (note.values[1] <= last->second && !BUG) return;",
+            ),
+        ],
+    ),
+    _bug(
+        "kP1TakesEarlierTerm",
+        "the leader takes a proposal of one of its earlier terms",
+        tests = ["ForwardingTest.RepeatedNoteIsNotExecutedInALaterTermOfTheSameLeader"],
+        edits = [
+            (
+                "raft/runtime:replica/proposal_forwarder.cc",
+                "if (note.values[0] != led_term_.value ||",
+                "if ((note.values[0] != led_term_.value && !BUG) ||",
+            ),
+        ],
+    ),
+    _bug(
+        "kP1ForwardsAgain",
+        "a deposed leader forwards the proposals of its peers",
+        tests = ["ForwardingTest.DeposedLeaderRefusesAndForwardsNothing"],
+        edits = [
+            (
+                "raft/runtime:replica/proposal_forwarder.cc",
+                "if (proposal->origin.replica != kNoReplica) {",
+                "if (proposal->origin.replica != kNoReplica && !BUG) {",
+            ),
+        ],
+    ),
+    _bug(
+        "kP2RefusesCopy",
+        "the leader refuses the copy of a proposal that it has taken",
+        tests = ["ForwardingTest.CopyOfATakenProposalIsNotRefused"],
+        edits = [
+            (
+                "raft/runtime:replica/proposal_forwarder.cc",
+                """  const auto last = last_sequences_.find(note.peer);
+""",
+                """  const auto last = last_sequences_.find(note.peer);
+  if (BUG && last != last_sequences_.end() && note.values[1] <= last->second)
+    return Answer({note.peer, note.values[2]}, ProposalEnd::kRefused, absl::StatusCode::kOk, {});
+""",
+            ),
+        ],
+    ),
+    _bug(
+        "kP2RefusesAfterSilence",
+        "a proposal that the leader has not answered counts as refused",
+        tests = [
+            "ForwardingTest.SilenceEndsAsUnknownInTime",
+            "ForwardingTest.LostLeaderEndsItSooner",
+        ],
+        edits = [
+            (
+                "raft/runtime:replica/proposal_forwarder.cc",
+                "EndWith(*overdue.proposal, ProposalEnd::kUnknown,",
+                "EndWith(*overdue.proposal, BUG ? ProposalEnd::kRefused : ProposalEnd::kUnknown,",
+            ),
+        ],
+    ),
+    _bug(
+        "kP3TokensOverlap",
+        "the tokens of a process go on where those of the last one began",
+        tests = ["ForwardingTest.OutcomeOfAnEarlierProcessReachesNoCaller"],
+        edits = [
+            (
+                "raft/runtime:replica/proposal_forwarder.cc",
+                "next_token_(memory::SplitMix",
+                "next_token_(BUG ? node.config().incarnation : memory::SplitMix",
+            ),
+        ],
+    ),
+    _bug(
+        "kP3AnswersOldest",
+        "an outcome goes to the oldest open proposal",
+        tests = ["ForwardingTest.OutcomesThatOvertakeEachOtherReachTheirOwnCallers"],
+        edits = [
+            (
+                "raft/runtime:replica/proposal_forwarder.cc",
+                "const auto found = std::ranges::find(",
+                "const auto found = BUG ? sent_.begin() : std::ranges::find(",
+            ),
+        ],
+    ),
 ]

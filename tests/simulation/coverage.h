@@ -78,6 +78,9 @@ enum class Rare : uint8_t {
   kRequestDoubled,
   kAnswerLost,
   kAnswerDoubled,
+  kForwardedCommitted,
+  kForwardedRefused,  // by the leader
+  kForwardedUnknown,
   kRequestRepeated,  // a request id came again and was not applied twice
   kSessionLost,      // it was evicted
   kOutcomeUnknown,

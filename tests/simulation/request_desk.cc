@@ -89,6 +89,7 @@ void RequestDesk::Refuse(const ClientRequest& request) {
 }
 
 void RequestDesk::Ticket::OnProposalEnd(const RaftProposal& proposal, ProposalEnd end) {
+  if (desk->on_proposal_end) desk->on_proposal_end(proposal, end);
   ClientAnswer answer{.client = client, .attempt = attempt};
   switch (end) {
     case ProposalEnd::kCommitted: {

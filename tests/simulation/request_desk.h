@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -65,6 +66,8 @@ class RequestDesk final : public ReadListener {
   void Close() { ++life_; }
   // Proposals and reads that have not ended.
   size_t open() const { return open_; }
+
+  std::function<void(const RaftProposal&, ProposalEnd)> on_proposal_end = nullptr;
 
  private:
   // Stays where it is while its proposal lives.

@@ -46,7 +46,9 @@ ReplicaConfig ConfigOf(const VirtualReplicaOptions& options) {
       .stall_timeout = options.asynchronous ? absl::Milliseconds(1500) : absl::InfiniteDuration(),
       .checkpoints = options.database_checks != nullptr,
       .prefers_log = options.prefers_log,
-      .max_catch_up_bytes = options.max_catch_up_bytes};
+      .max_catch_up_bytes = options.max_catch_up_bytes,
+      .tie_breaker = options.tie_breaker,
+      .forwards_proposals = options.forwarding_checks != nullptr};
 }
 
 // So small that a snapshot is many pieces, and more than fit the window.
@@ -71,7 +73,7 @@ RawNodeConfig CoreConfig(const ReplicaConfig& config, const VirtualReplicaOption
           .heartbeat_ticks = config.heartbeat_ticks,
           .seed = config.seed,
           .incarnation = static_cast<uint64_t>(config.id) << 32 | life,
-          .priority = config.priority,
+          .priority = ElectionPriorityOf(config),
           .max_entry_bytes = config.max_batch_bytes,
           .max_append_bytes = config.max_append_bytes,
           .max_inflight_messages = config.max_inflight_messages,
@@ -116,6 +118,9 @@ VirtualReplica::VirtualReplica(const VirtualReplicaOptions& options,
       desk_(options.id, surroundings) {
   const absl::Status valid = config_.Validate();
   CHECK(valid.ok()) << valid;
+  if (config_.forwards_proposals)
+    desk_.on_proposal_end =
+        std::bind_front(&ForwardingChecks::OnEnd, options.forwarding_checks, id());
 }
 
 VirtualReplica::~VirtualReplica() { End(); }
@@ -223,13 +228,15 @@ void VirtualReplica::StartLoop(std::unique_ptr<RawNode> node) {
           .snapshots = snapshots_.get(),
           .succession = {.spare_bytes =
                              [this] { return storage_->space().low() ? uint64_t{0} : UINT64_MAX; }},
-          .history = kept_log_->history()});
+          .history = kept_log_->history(),
+          .propose = std::bind_front(&VirtualReplica::TakeForwarded, this)});
   ticks_.emplace(options_.id, std::chrono::nanoseconds(kTickTime), LocalNow());
   Round();
 }
 
 void VirtualReplica::End() {
   if (!running()) return;
+  is_ending_ = true;
   desk_.Close();
   loop_->EndAll();
   // What a stage had in hand ends with it.
@@ -266,6 +273,7 @@ void VirtualReplica::End() {
   storage_.reset();
   if (desk_.open() != 0) checks_.Fail(absl::StrCat(desk_.open(), " requests were never ended"));
   disk_.EndProcess();
+  is_ending_ = false;
 }
 
 void VirtualReplica::Fail(absl::Status failure) {
@@ -312,7 +320,16 @@ void VirtualReplica::BeginAnew() {
 void VirtualReplica::Deliver(memory::Pooled<Message> message) {
   feed_checks_->OnMessage(*message);
   batch_.messages.push_back(std::move(message));
+  const size_t waiting = waiting_.size();
   Round();
+  if (running() && waiting_.size() > waiting) Round();  // a peer has forwarded a proposal
+}
+
+absl::Status VirtualReplica::TakeForwarded(memory::Pooled<RaftProposal>& proposal) {
+  if (storage_->space().low()) return absl::ResourceExhaustedError("low disk space");
+  options_.forwarding_checks->OnTaken(*proposal);
+  waiting_.push_back(std::move(proposal));
+  return absl::OkStatus();
 }
 
 void VirtualReplica::Request(const ClientRequest& request) {
@@ -426,6 +443,7 @@ void VirtualReplica::CheckRetention(const Retention& before) {
 
 // Here everything leaves the replica, from its loop and from its log.
 void VirtualReplica::Outlet::Send(const Message& message) {
+  if (replica_.is_ending_) return;
   if (message.type == MessageType::kVote && message.force) replica_.forced_term_ = message.term;
   if (replica_.is_feeding_) replica_.checks_.OnFed(message);
   replica_.surroundings_.Send(message);

@@ -44,6 +44,7 @@
 #include "tests/simulation/database_checks.h"
 #include "tests/simulation/event_queue.h"
 #include "tests/simulation/feed_checks.h"
+#include "tests/simulation/forwarding_checks.h"
 #include "tests/simulation/kv_state_machine.h"
 #include "tests/simulation/request_desk.h"
 #include "tests/simulation/safety_checks.h"
@@ -110,6 +111,8 @@ struct VirtualReplicaOptions {
   bool has_transfer_slots = false;  // as in a GroupHub
   bool prefers_log = false;
   std::optional<uint64_t> max_catch_up_bytes = std::nullopt;
+  bool tie_breaker = false;
+  ForwardingChecks* forwarding_checks = nullptr;  // not null: ReplicaConfig::forwards_proposals
 };
 
 // Where the world's checks and counters are told of it all.
@@ -190,6 +193,7 @@ class VirtualReplica : private LeadershipListener {
   absl::Status Open();
   void StartLoop(std::unique_ptr<RawNode> node);
   void Round(uint64_t more_ticks = 0);
+  absl::Status TakeForwarded(memory::Pooled<RaftProposal>& proposal);
   void FillBatch();
   void TakeWork();
   void Fail(absl::Status failure);
@@ -279,6 +283,7 @@ class VirtualReplica : private LeadershipListener {
   SnapshotTasks snapshot_tasks_;  // for the saver
   SnapshotTasks to_send_;         // for the exchange, like what follows
   std::vector<std::string> frames_;
+  bool is_ending_ = false;  // its last words reach nobody
   bool courier_wakes_ = false;
   bool is_feeding_ = false;               // the exchange executes a kFeed task
   bool preparing_ = false;                // a segment is being made ahead

@@ -86,6 +86,15 @@ bool HasTransferSlots(const WorldOptions& options) {
   return HasDatabases(options) && options.seed % 3 != 0;
 }
 
+// The placement service has its own forwarding.
+bool ForwardsProposals(const WorldOptions& options) {
+  return options.state.make == nullptr && memory::SplitMix(options.seed ^ 0x666f7277).Below(3) == 0;
+}
+
+bool IsTieBreaker(const WorldOptions& options, uint32_t index) {
+  return index == 2 && memory::SplitMix(options.seed ^ 0x746965).Below(6) == 0;
+}
+
 bool PrefersLog(const WorldOptions& options) {
   return memory::SplitMix(options.seed ^ 0x66656564).Below(3) == 0;
 }
@@ -151,6 +160,7 @@ class World final : public ReplicaSurroundings {
   SafetyChecks checks_;
   DatabaseChecks database_checks_;
   Coverage coverage_;
+  ForwardingChecks forwarding_checks_{checks_, coverage_};
   VirtualNetwork network_;
   Workload workload_;
   MachineRoom room_;
@@ -207,7 +217,9 @@ void World::AddMachines() {
         .database_checks = HasDatabases(options_) ? &database_checks_ : nullptr,
         .has_transfer_slots = HasTransferSlots(options_),
         .prefers_log = PrefersLog(options_),
-        .max_catch_up_bytes = CatchUpLimitOf(options_)};
+        .max_catch_up_bytes = CatchUpLimitOf(options_),
+        .tie_breaker = IsTieBreaker(options_, i),
+        .forwarding_checks = ForwardsProposals(options_) ? &forwarding_checks_ : nullptr};
     if (i < voters_) {
       replica.voters = voters;
       replica.old_lives = static_cast<uint32_t>((options_.seed + i) % 3);

@@ -29,6 +29,8 @@ namespace blixard::raft {
 namespace {
 
 absl::StatusOr<std::string> ResultOf(const RaftProposal& proposal, ProposalEnd end) {
+  // A copy would share its message with the replica's thread: see OnRequestEnd.
+  if (!proposal.reason.ok()) return absl::Status(proposal.reason.code(), proposal.reason.message());
   switch (end) {
     case ProposalEnd::kCommitted:
       return proposal.outcome;

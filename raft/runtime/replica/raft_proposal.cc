@@ -79,6 +79,8 @@ void RaftProposal::Reset() {
   Empty(outcome);
   queued_ns = 0;
   listener = nullptr;
+  if (!reason.ok()) reason = absl::OkStatus();
+  origin = {};
   GiveBackShare();
 }
 

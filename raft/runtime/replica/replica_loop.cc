@@ -34,6 +34,7 @@ ReplicaLoop::ReplicaLoop(const ReplicaConfig& config, std::unique_ptr<RawNode> n
       latencies_(parts.latencies),
       leadership_(parts.leadership),
       snapshots_(parts.snapshots),
+      forwarder_(config_, *node_, transport_, parts.propose),
       pipeline_(config_, *node_, parts.planner, parts.latencies),
       reads_(2 * config.election_ticks, config.stall_timeout / 2 / config.tick),
       membership_(*node_),
@@ -73,6 +74,7 @@ absl::Status ReplicaLoop::Round(Inbox::Batch& batch, uint64_t ticks, uint64_t mi
   // In both cases, no entry will be applied for them.
   if (stalls_.stalled() || (node_->LostData() && is_blank())) reads_.RefuseConfirmed();
   HoldOrReleaseApplies();
+  forwarder_.Flush();
   TellLeadership();
   return absl::OkStatus();
 }
@@ -102,6 +104,7 @@ void ReplicaLoop::Refuse(Inbox::Batch& batch) {
 }
 
 void ReplicaLoop::EndAll() {
+  forwarder_.EndAll();
   pipeline_.EndAll();
   EndHeldApplies();
   reads_.RefuseAll();
@@ -133,6 +136,7 @@ ReplicaStatus ReplicaLoop::Status() const {
 void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
   for (uint64_t tick = 0; tick < ticks; ++tick) {
     node_->Tick();
+    forwarder_.Tick();
     reads_.Tick();
     stalls_.Tick();
     succession_.Tick();
@@ -149,6 +153,7 @@ void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
   for (SnapshotEvent& event : batch.snapshot_events) Handle(event);
   for (ReplicaRequest& request : batch.requests) Execute(request);
   lagging_.Advance();
+  forwarder_.Run(batch.proposals);
   pipeline_.Take(batch.proposals);
   reads_.Take(batch.reads);
   batch.unreachable.clear();
@@ -180,6 +185,7 @@ void ReplicaLoop::StepNote(const Message& message) {
     return;
   const PeerNote note = ReadPeerNote(message);
   succession_.OnNote(note);
+  forwarder_.OnNote(note);
   if (Succession::SaysCurrent(note)) lagging_.OnCurrent(note.peer);
   // The owner may destroy its data, so an answer without this group's origin is not enough.
   const bool is_same_group = node_->origin() == kNoIdentity || node_->origin() == OriginOf(message);

@@ -24,6 +24,7 @@
 #include "raft/runtime/replica/member_warnings.h"
 #include "raft/runtime/replica/membership_requests.h"
 #include "raft/runtime/replica/plan_task.h"
+#include "raft/runtime/replica/proposal_forwarder.h"
 #include "raft/runtime/replica/proposal_pipeline.h"
 #include "raft/runtime/replica/removal_detector.h"
 #include "raft/runtime/replica/stall_detector.h"
@@ -59,6 +60,7 @@ struct ReplicaLoopParts {
   // Asks for a Round when a feed has got its transfer slot, from any thread; null: at the next
   // tick.
   std::function<void()> wake = nullptr;
+  ProposalForwarder::Propose propose = nullptr;  // required with forwards_proposals
 };
 
 // A proposal's way on the leader:
@@ -191,6 +193,7 @@ class ReplicaLoop {
   StageLatencies& latencies_;
   LeadershipListener* const leadership_;
   SnapshotStore* const snapshots_;
+  ProposalForwarder forwarder_;
   ProposalPipeline pipeline_;
   ReadQueue reads_;
   MembershipRequests membership_;

@@ -30,7 +30,7 @@ RawNodeConfig CoreConfig(const ReplicaConfig& config, const StateMachine& state_
           .heartbeat_ticks = config.heartbeat_ticks,
           .seed = config.seed,
           .incarnation = std::random_device()() + (uint64_t{std::random_device()()} << 32),
-          .priority = config.priority,
+          .priority = ElectionPriorityOf(config),
           .max_entry_bytes = config.max_batch_bytes,
           .max_append_bytes = config.max_append_bytes,
           .max_inflight_messages = config.max_inflight_messages,
@@ -201,7 +201,8 @@ ReplicaLoopParts RunningReplica::MakeLoopParts(const ReplicaParts& parts) {
                          .counts = shared_ != nullptr ? &shared_->leader_counts : nullptr,
                          .balances = shared_ != nullptr && shared_->balances_leaders},
           .history = kept_log_.history(),
-          .wake = [this] { inbox_.Wake(); }};
+          .wake = [this] { inbox_.Wake(); },
+          .propose = [this](memory::Pooled<RaftProposal>& proposal) { return Propose(proposal); }};
 }
 
 absl::Status RunningReplica::Propose(memory::Pooled<RaftProposal>& proposal) {
@@ -210,8 +211,10 @@ absl::Status RunningReplica::Propose(memory::Pooled<RaftProposal>& proposal) {
     return absl::InvalidArgumentError(
         absl::StrCat("request: want 1 to ", config_.max_request_bytes, " bytes, got ", bytes));
   }
-  if (leader() != config_.id) return NotLeading();
-  if (disk_.space_is_low()) {
+  const ReplicaId known = leader();
+  const bool leads = known == config_.id;
+  if (!leads && (!config_.forwards_proposals || known == kNoReplica)) return NotLeading();
+  if (leads && disk_.space_is_low()) {
     refused_.fetch_add(1, std::memory_order_relaxed);
     return SpaceError();
   }
@@ -374,6 +377,8 @@ std::unique_ptr<SnapshotCourier> RunningReplica::MakeCourier(const ReplicaParts&
   options.cluster = config_.cluster;
   options.self = config_.id;
   options.kept_log = &kept_log_;
+  // Receivers of every release hold 4 MiB, which include the chunk of their file that is not full.
+  options.transfer.window_bytes = (4 << 20) - (2 * options.transfer.chunk_bytes);
   options.transfer.bytes_per_tick = config_.snapshot_bytes_per_tick;
   return std::make_unique<SnapshotCourier>(
       options, *parts.snapshots, parts.transport,

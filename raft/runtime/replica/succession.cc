@@ -64,6 +64,8 @@ Succession::Succession(const ReplicaConfig& config, RawNode& node, Transport& tr
       options_(std::move(options)),
       slow_disk_ticks_(config.slow_disk_timeout / config.tick),
       cooldown_ticks_(kCooldown / config.tick) {
+  if (config.tie_breaker)
+    tie_breaker_.emplace(kFirstBackoffElections * config.election_ticks, cooldown_ticks_);
   answers_.reserve(node.configuration().voters.size());
   ever_answered_.reserve(answers_.capacity());
 }
@@ -74,7 +76,10 @@ void Succession::Tick() {
   // Followers learn of a commit with the next heartbeat, which may wait for their next tick.
   if (now_ % (node_.config().heartbeat_ticks + 2) == 0)
     recent_commits_ = {recent_commits_[1], node_.commit_index()};
-  if (successor_ != kNoReplica && now_ >= transfer_until_) SetSuccessor(kNoReplica);
+  if (successor_ != kNoReplica && now_ >= transfer_until_) {
+    if (tie_breaker_ && leads()) tie_breaker_->OnNotTaken(now_);
+    SetSuccessor(kNoReplica);
+  }
   if (reason_ != TransferReason::kNone && IsPollOverdue()) Decide();
   if (now_ % timeout == 0) Review();
 }
@@ -107,6 +112,7 @@ void Succession::OnLeadershipChange() {
   constexpr uint64_t kReportDelayTicks = 2;  // then the successor's reports include this group
   if (successor_ != kNoReplica && slow_since_ && now_ - *slow_since_ >= slow_disk_ticks_)
     cooldown_until_ = now_ + cooldown_ticks_;
+  if (tie_breaker_) tie_breaker_->OnLeadershipChange(now_, node_.role(), node_.leader());
   slow_since_.reset();
   reason_ = TransferReason::kNone;
   EndRequest(absl::UnavailableError("cannot transfer leadership: the leader has changed"));
@@ -156,7 +162,7 @@ Fitness Succession::Describe() const {
           .can_lead = !lacks_space_ && !is_stalled_ && !is_stopping_,
           .spare_bytes = options_.spare_bytes ? options_.spare_bytes() : UINT64_MAX,
           .write_ns = reviews_without_write_ < kRecentReviews ? write_ns_ : 0,
-          .priority = node_.config().priority,
+          .priority = tie_breaker_ ? 0 : node_.config().priority,
           .leaders = options_.counts != nullptr ? options_.counts->own() : 0,
           .balances = options_.balances && now_ >= cooldown_until_};
 }
@@ -170,6 +176,7 @@ void Succession::Review() {
   if (!leads() || is_handing_over() || is_stopping_) return;
   // Space can be low for a moment, e.g. until a new snapshot has replaced an old one.
   if (reviews_without_space_ > 1) return Poll(TransferReason::kNoSpace);
+  if (tie_breaker_) return Poll(TransferReason::kTieBreaker);
   if (options_.balances && IsBalanceDue()) return Poll(TransferReason::kBalance);
   if (has_written && write_ns_ >= kSlowWriteNs) Poll(TransferReason::kSlowDisk);
 }
@@ -224,8 +231,12 @@ void Succession::Decide() {
       voter.leaders = options_.counts->Estimate({voter.id, voter.leaders});
   }
   if (request_.has_value()) return EndRequest(TransferAsRequested());
-  // Balance can wait for a membership change, which a transfer would interrupt.
-  if (!leads() || (reason == TransferReason::kBalance && node_.IsConfirming())) return;
+  // These reasons can wait for a membership change, which a transfer would interrupt.
+  if (!leads() || (reason <= TransferReason::kTieBreaker && node_.IsConfirming())) return;
+  if (reason == TransferReason::kTieBreaker) {
+    std::erase_if(answers_,
+                  [this](const Fitness& voter) { return tie_breaker_->IsAvoided(now_, voter.id); });
+  }
   ReplicaId successor = ChooseSuccessor(reason, Describe(), answers_);
   if (reason == TransferReason::kSlowDisk && !HasBeenSlowForLong(successor)) return;
   constexpr uint32_t kPatientReviews = 4;  // by then, a voter on a slow link has answered too
@@ -263,6 +274,7 @@ absl::Status Succession::TransferAsRequested() {
 
 absl::Status Succession::TransferTo(ReplicaId successor) {
   if (absl::Status begun = node_.TransferLeader(successor); !begun.ok()) return begun;
+  if (tie_breaker_) tie_breaker_->OnChosen(successor);
   SetSuccessor(successor);
   transfer_until_ = now_ + node_.config().election_ticks;
   return absl::OkStatus();

@@ -1,6 +1,6 @@
 // Transfers leadership when another voter should lead: because this replica has no disk space, has
-// a slow disk, cannot copy its state or is stopping, on request, or to spread the leaders of many
-// groups over their processes.
+// a slow disk, cannot copy its state, is stopping or is a tie-breaker, on request, or to spread the
+// leaders of many groups over their processes.
 //
 // A leader reviews its state once per election timeout. If it has a reason, it polls the voters for
 // their Fitness, and chooses when all have answered or it stops waiting for the rest.
@@ -20,11 +20,18 @@
 #include "raft/runtime/replica/leader_counts.h"
 #include "raft/runtime/replica/peer_note.h"
 #include "raft/runtime/replica/successor.h"
+#include "raft/runtime/replica/voter_backoff.h"
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/replica_request.h"
 #include "raft/runtime/transport.h"
 
 namespace blixard::raft {
+
+// For RawNodeConfig. A tie-breaker reports 0 in polls, so that older leaders too prefer other
+// voters.
+inline uint32_t ElectionPriorityOf(const ReplicaConfig& config) {
+  return config.tie_breaker ? 1 : config.priority;
+}
 
 // Deterministic. Not thread-safe. A poll does not allocate unless the group has grown.
 class Succession {
@@ -33,6 +40,9 @@ class Succession {
   // this long, and takes no leadership for balance. So two such replicas do not pass it back and
   // forth.
   static constexpr absl::Duration kCooldown = absl::Minutes(10);
+  // A tie-breaker avoids a voter for this many election timeouts at first, and for kCooldown at
+  // most.
+  static constexpr uint64_t kFirstBackoffElections = 10;
 
   struct Options {
     std::function<uint64_t()> spare_bytes = nullptr;  // of the disk, as in Fitness; null: unlimited
@@ -100,7 +110,8 @@ class Succession {
   const Options options_;
   const uint64_t slow_disk_ticks_;
   const uint64_t cooldown_ticks_;
-  uint64_t now_ = 0;  // in ticks, like the other times
+  std::optional<VoterBackoff> tie_breaker_;  // set if this replica is one
+  uint64_t now_ = 0;                         // in ticks, like the other times
 
   bool lacks_space_ = false;
   uint32_t reviews_without_space_ = 0;

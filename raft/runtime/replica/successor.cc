@@ -27,6 +27,7 @@ bool IsBetterLeader(TransferReason reason, const Fitness& leader, const Fitness&
               (voter.priority == leader.priority && voter.leaders + 1 < leader.leaders));
     case TransferReason::kSlowDisk:
       return is_ready && HasSlowerDisk(leader, voter);
+    case TransferReason::kTieBreaker:
     case TransferReason::kCannotCopy:
       return is_ready;
     case TransferReason::kNoSpace:

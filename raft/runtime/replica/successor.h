@@ -29,6 +29,7 @@ struct Fitness {
 enum class TransferReason : uint8_t {
   kNone,
   kBalance,
+  kTieBreaker,
   kSlowDisk,
   kCannotCopy,
   kNoSpace,

@@ -222,7 +222,8 @@ class SteadyGroup {
                                      .id = id,
                                      .voters = {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}},
                                      .tick = absl::Milliseconds(10),
-                                     .election_ticks = 6000},  // nobody stands by itself
+                                     .election_ticks = 6000,  // nobody stands by itself
+                                     .forwards_proposals = true},
                                     {.storage = *member.wal,
                                      .transport = member.transport,
                                      .planner = member.planner,
@@ -243,20 +244,20 @@ class SteadyGroup {
   }
 
   // One operation each; returns when it is done.
-  void Propose() {
+  void Propose(uint64_t id = 1) {
     const uint64_t before = answers_.all;
     memory::Pooled<RaftProposal> proposal = AcquireRaftProposal();
     proposal->request.assign(request_);
     proposal->listener = &answers_;
-    ASSERT_TRUE(replica(1).Propose(proposal).ok());
+    ASSERT_TRUE(replica(id).Propose(proposal).ok());
     Await([&] { return answers_.all > before; });
   }
-  void ProposeInSession() {
+  void ProposeInSession(uint64_t id = 1) {
     EncodeSessionRequest(
         {.id = RequestId{.client = ClientId{1}, .sequence = RequestSequence{++sequence_}},
          .payload = kSteadyRequest},
         request_);
-    Propose();
+    Propose(id);
   }
   void Read(uint64_t id) {
     const uint64_t before = answers_.all;

@@ -39,6 +39,16 @@ TEST_F(SteadyGroupTest, ProposalsInSessionsAndTheirWayThroughFollowersAllocateNo
   EXPECT_TRUE(group_.all_good());
 }
 
+TEST_F(SteadyGroupTest, ForwardedProposalsAllocateNothing) {
+  for (int i = 0; i < 150; ++i) group_.ProposeInSession(2);
+  const Watch::Result result = group_.StrictestPhase([&] {
+    for (int i = 0; i < 100; ++i) group_.ProposeInSession(2);
+  });
+  EXPECT_EQ(result.denied, 0u) << result.first_call_site;
+  EXPECT_GE(result.threads, 4u);
+  EXPECT_TRUE(group_.all_good());
+}
+
 TEST_F(SteadyGroupTest, ReadsOnLeaderAndFollowerAllocateNothing) {
   for (int i = 0; i < 150; ++i) group_.Read(i % 3 + 1);
   const Watch::Result result = group_.StrictestPhase([&] {

@@ -57,7 +57,7 @@ void MoveItems(std::vector<Item>& from, std::vector<Item>& to) {
 
 }  // namespace
 
-class SteppedGroup::Process final : Transport, StageClock, ProposalListener {
+class SteppedGroup::Process final : Transport, StageClock {
  public:
   Process(SteppedGroup& group, const ReplicaConfig& config)
       : group_(group),
@@ -78,17 +78,19 @@ class SteppedGroup::Process final : Transport, StageClock, ProposalListener {
                                    .planner = planner_,
                                    .latencies = latencies_,
                                    .snapshots = store_.get(),
-                                   .history = group.has_history ? kept_log_->history() : nullptr});
+                                   .history = group.has_history ? kept_log_->history() : nullptr,
+                                   .propose = std::bind_front(&Process::TakeForwarded, this)});
   }
   ~Process() override {
+    is_dead_ = true;
     loop_->EndAll();
     for (const std::unique_ptr<ApplyTask>& task : loop_->applies()) task->Abandon();
   }
 
-  void Propose() {
+  void Propose(const std::string& request, ProposalListener* listener) {
     memory::Pooled<RaftProposal> proposal = AcquireRaftProposal();
-    proposal->request.assign(1000, 'x');
-    proposal->listener = this;
+    proposal->request = request;
+    proposal->listener = listener;
     batch.proposals.push_back(std::move(proposal));
   }
 
@@ -111,7 +113,9 @@ class SteppedGroup::Process final : Transport, StageClock, ProposalListener {
       MoveItems(loop_->applies(), batch.applied);
     }
     StepSnapshots();
-    return !batch.appended.empty() || !batch.applied.empty() || !batch.snapshot_events.empty();
+    if (!machine_.holds_forwarded) MoveItems(forwarded_, batch.proposals);
+    return !batch.proposals.empty() || !batch.appended.empty() || !batch.applied.empty() ||
+           !batch.snapshot_events.empty();
   }
 
   ReplicaStatus Status() const {
@@ -146,7 +150,8 @@ class SteppedGroup::Process final : Transport, StageClock, ProposalListener {
                       .checkpoints = config_.checkpoints};
     return RawNode::Create({.cluster = config_.cluster,
                             .id = config_.id,
-                            .priority = config_.priority,
+                            .incarnation = ++machine_.starts,
+                            .priority = ElectionPriorityOf(config_),
                             .max_entry_bytes = config_.max_batch_bytes,
                             .max_append_bytes = config_.max_append_bytes,
                             .max_applying_bytes = config_.max_unapplied_bytes,
@@ -175,7 +180,9 @@ class SteppedGroup::Process final : Transport, StageClock, ProposalListener {
     exchange_->Work(batch.snapshot_events);
   }
 
-  void Send(const Message& message) override { group_.Inject(message); }
+  void Send(const Message& message) override {
+    if (!is_dead_) group_.Inject(message);
+  }
   void Flush() override {}
   void SendFrame(ReplicaId to, absl::string_view frame) override {
     if (const auto& peer = group_.processes_.at(static_cast<uint64_t>(to)))
@@ -183,12 +190,17 @@ class SteppedGroup::Process final : Transport, StageClock, ProposalListener {
   }
   TransferSlots* transfer_slots() override { return slots_; }
   uint64_t NowNanoseconds() override { return 0; }
-  void OnProposalEnd(const RaftProposal&, ProposalEnd) override {}
+
+  absl::Status TakeForwarded(memory::Pooled<RaftProposal>& proposal) {
+    if (machine_.refusal.ok()) forwarded_.push_back(std::move(proposal));
+    return machine_.refusal;
+  }
 
   SteppedGroup& group_;
   const ReplicaConfig config_;
   Machine& machine_;
   TransferSlots* const slots_ = group_.slots;
+  bool is_dead_ = false;  // a killed process says no more
   PaddedCounter counter_;
   PassThroughPlanner planner_;
   StageLatencies latencies_{*this};
@@ -202,6 +214,7 @@ class SteppedGroup::Process final : Transport, StageClock, ProposalListener {
   std::optional<SnapshotExchange> exchange_;
   std::optional<ReplicaLoop> loop_;
   std::vector<std::string> frames_;
+  std::vector<memory::Pooled<RaftProposal>> forwarded_;
 };
 
 SteppedGroup::SteppedGroup()
@@ -228,6 +241,7 @@ void SteppedGroup::Found() {
 void SteppedGroup::Start(uint64_t id) {
   ReplicaConfig own = config;
   own.id = ReplicaId{id};
+  own.tie_breaker = id == tie_breaker;
   // A founder that comes back with an empty disk must not found the group again.
   const bool is_founder = id <= 3 && (!machine(id).disk.Paths().empty() || FindLeader() == 0);
   if (is_founder) own.voters = {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}};
@@ -292,7 +306,7 @@ bool SteppedGroup::TickUntil(const std::function<bool()>& holds) {
 
 void SteppedGroup::Write(int entries) {
   for (int entry = 1; entry <= entries; ++entry) {
-    processes_.at(FindLeader())->Propose();
+    processes_.at(FindLeader())->Propose(std::string(1000, 'x'), nullptr);
     Settle();
     if (entry % 8 == 0) Tick();
   }
@@ -301,6 +315,20 @@ void SteppedGroup::Write(int entries) {
 void SteppedGroup::Request(uint64_t id, ReplicaRequest request) {
   processes_.at(id)->batch.requests.push_back(std::move(request));
   Settle();
+}
+
+void SteppedGroup::Proposed::OnProposalEnd(const RaftProposal& proposal, ProposalEnd how) {
+  CHECK(!end.has_value()) << "a proposal ends twice";
+  end = how;
+  outcome = proposal.outcome;
+  reason = proposal.reason;
+}
+
+const SteppedGroup::Proposed& SteppedGroup::Propose(uint64_t id, const std::string& request) {
+  Proposed& proposed = proposed_.emplace_back();
+  processes_.at(id)->Propose(request, &proposed);
+  Settle();
+  return proposed;
 }
 
 void SteppedGroup::Read(uint64_t id, const ReadRequest& read) {

@@ -10,12 +10,14 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "raft/core/configuration_change.h"
 #include "raft/core/message.h"
+#include "raft/runtime/raft_proposal.h"
 #include "raft/runtime/read_listener.h"
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/replica_request.h"
@@ -42,7 +44,17 @@ class SteppedGroup {
     bool holds_applies = false;
     bool holds_saves = false;
     bool holds_feeds = false;
-    bool holds_frames = false;  // the chunks that it receives
+    bool holds_frames = false;     // the chunks that it receives
+    bool holds_forwarded = false;  // the proposals that it has accepted from peers
+    absl::Status refusal;          // of those
+    uint64_t starts = 0;
+  };
+  struct Proposed final : ProposalListener {
+    void OnProposalEnd(const RaftProposal& proposal, ProposalEnd how) override;
+
+    std::optional<ProposalEnd> end;
+    std::string outcome;
+    absl::Status reason;
   };
   using DiskImage = std::map<std::string, std::string>;
 
@@ -65,6 +77,8 @@ class SteppedGroup {
   void Lead(uint64_t id);
   void Change(const MemberChange& change);
   void Request(uint64_t id, ReplicaRequest request);
+  // Returns where its end will be recorded, which lives as long as the group.
+  const Proposed& Propose(uint64_t id, const std::string& request = "x");
   void Read(uint64_t id, const ReadRequest& read);
   // Ticks until the replica has applied all that the leader has. Returns whether it does.
   bool CatchesUp(uint64_t id);
@@ -76,6 +90,7 @@ class SteppedGroup {
 
   // These apply from a replica's next start.
   ReplicaConfig config;
+  uint64_t tie_breaker = 0;  // its ID
   bool has_history = true;
   TransferSlots* slots = nullptr;
 
@@ -88,6 +103,7 @@ class SteppedGroup {
 
   void Settle();
 
+  std::deque<Proposed> proposed_;
   std::array<Machine, 5> machines_;
   std::array<std::unique_ptr<Process>, 5> processes_;
   std::deque<Message> messages_;

@@ -103,6 +103,14 @@ TEST_F(SendQueueTest, AcknowledgementsHaveRoomAmongChunks) {
   EXPECT_FALSE(queue_.HasRoom(SendQueue::ClassOf(ack), kMaxWaitingBytes - queue_.bytes()));
 }
 
+TEST_F(SendQueueTest, NoteWithAPayloadTravelsWithTheEntries) {
+  raft::Message note;
+  note.type = raft::MessageType::kReadIndexReply;
+  EXPECT_EQ(SendQueue::ClassOf(note), SendQueue::Class::kControl);
+  note.payload = memory::BufferPool::Default().AcquireCopy("a proposal").value();
+  EXPECT_EQ(SendQueue::ClassOf(note), SendQueue::Class::kEntries);
+}
+
 TEST_F(SendQueueTest, DiscardedChunksCountAsDequeued) {
   queue_.Push(Chunk(100));
   queue_.Clear();
