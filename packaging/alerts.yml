@@ -64,6 +64,12 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The disk of {{ $labels.instance }} is almost full: the replica rejects writes"
+      - alert: BlixardVmStorageFull
+        expr: max by (job) (blixard_problems{kind="low_storage_space"}) > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The storage of VMs is almost full, so guests may pause; see blixardctl cluster problems"
       - alert: BlixardRejectsClients
         # A burst of handshakes after a failover ends sooner.
         expr: blixard_server_overloaded == 1
@@ -107,7 +113,7 @@ groups:
         expr: >
           max by (job, kind) (
             max_over_time(blixard_problems{kind="failed_vm"}[5m])
-            or blixard_problems{kind!~"detection_paused|refused_node|mass_failure|duplicated_vm|down_vm|silent_node|unheard_node"}
+            or blixard_problems{kind!~"detection_paused|refused_node|mass_failure|duplicated_vm|down_vm|silent_node|unheard_node|low_storage_space"}
           ) > 0
         for: 15m
         labels: {severity: ticket}

@@ -147,6 +147,9 @@ class ProblemScan {
       list_.Add(Problem::FENCED_NODE, name, DescribeRecovery(table, node));
     if (index.unhealthy.contains(id))
       list_.Add(Problem::UNHEALTHY_NODE, name, scheduler::ProblemOf(record));
+    // A host that is away cannot clear its report when other hosts free the storage.
+    if (!table.host(node).low_space().empty() && !scheduler::IsUnavailable(record))
+      list_.Add(Problem::LOW_STORAGE_SPACE, name, table.host(node).low_space());
     AddOwnershipProblems(state, node, list_);
     AddRestoreProblems(state, node, list_);
   }

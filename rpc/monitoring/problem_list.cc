@@ -43,6 +43,8 @@ absl::string_view SummaryOf(Problem::Kind kind) {
       return "Overfull nodes: ";
     case Problem::OVERLOADED_NODE:
       return "Nodes that stay overloaded: ";
+    case Problem::LOW_STORAGE_SPACE:
+      return "Nodes whose storage is almost full: ";
     case Problem::OVERFULL_POOL:
       return "Overfull pools: ";
     case Problem::FAILED_VM:

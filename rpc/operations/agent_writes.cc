@@ -49,6 +49,7 @@ void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleReque
       record.set_capabilities(record.capabilities() | 1U << capability);
   }
   record.set_cpu_features(JoinReported(host.cpu_features()));
+  record.set_low_space(scheduler::ShortenText(host.low_space()));
   record.set_more_templates(host.more_templates() ||
                             host.templates_size() > int{scheduler::kMaxTemplates});
   const bool runs_programs = (record.capabilities() & scheduler::stored::HostRecord::PROGRAMS) != 0;

@@ -91,6 +91,8 @@ absl::Status List(const scheduler::ClusterState& state, const v1::ListAssignment
   }
   response.set_records_status(state.level() >= scheduler::kAutomationLevel);
   if (response.records_status()) digest.Add("records_status");
+  response.set_records_low_space(state.level() >= scheduler::kStorageLevel);
+  if (response.records_low_space()) digest.Add("records_low_space");
   if (response.records_status())
     response.set_load_interval_seconds(state.lifecycle().settings().load_interval_seconds());
   const scheduler::stored::Owner& owner = state.lifecycle().cluster().owner();

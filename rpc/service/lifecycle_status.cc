@@ -48,6 +48,7 @@ void AddUnmetConstraint(const scheduler::Fleet& fleet, v1::Vm& vm) {
 void AddHost(const scheduler::stored::HostRecord& record, const std::string& problem,
              v1::HostStatus& host) {
   host.set_problem(ValidText(problem));
+  if (!record.low_space().empty()) host.set_low_space(ValidText(record.low_space()));
   for (int capability = 1; capability <= v1::HostStatus::Capability_MAX; ++capability) {
     if ((record.capabilities() >> capability & 1) != 0)
       host.add_capabilities(static_cast<v1::HostStatus::Capability>(capability));

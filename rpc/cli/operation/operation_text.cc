@@ -56,6 +56,7 @@ void PrintCpu(int features) {
 
 void PrintHost(const v1::HostStatus& host) {
   PrintField("problem", host.problem());
+  PrintField("low space", host.low_space());
   std::vector<std::string> lines;
   for (const v1::HostStatus::Template& each : host.templates())
     lines.push_back(DescribeTemplate(each));

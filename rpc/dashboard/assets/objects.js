@@ -62,6 +62,7 @@ function nodeFacts(node) {
     ID: node.nodeId,
     State: nodeState(node),
     Problem: status.host?.problem,
+    'Low space': status.host?.lowSpace,
     'Fence error': status.fenceError,
     Fencing: status.fencingPaused && 'paused',
     'Managed by': status.incarnation ? `an agent (incarnation ${status.incarnation})` : 'its owner',

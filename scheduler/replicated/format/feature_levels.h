@@ -13,7 +13,9 @@ inline constexpr uint32_t kAutomationLevel = 5;
 inline constexpr uint32_t kSafetyLevel = 6;
 // The same for a leader of kSafetyLevel, which would act on unconfirmed VMs and nodes.
 inline constexpr uint32_t kConfirmationLevel = 7;
-inline constexpr uint32_t kNewestLevel = kConfirmationLevel;
+// Records that a leader of kConfirmationLevel would neither maintain nor follow.
+inline constexpr uint32_t kStorageLevel = 8;
+inline constexpr uint32_t kNewestLevel = kStorageLevel;
 
 // Whether entries hold complete decisions, and the state may hold the records of operations. No
 // release stops at level 2 or 3, so those behave like 4. Their numbers remain only in the errors

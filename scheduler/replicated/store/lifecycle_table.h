@@ -240,7 +240,8 @@ inline stored::VmState ObservedState(const stored::VmRecord& vm) {
 // Why the node's host cannot run guests; empty if it can.
 inline absl::string_view ProblemOf(const stored::NodeRecord& node) {
   if (!node.problem().empty() || !node.storage_lost()) return node.problem();
-  return "all of its guests have paused with I/O errors, so it may have lost its storage";
+  return "all of its guests have paused with I/O errors, so it may have filled or lost its "
+         "storage; they resume by themselves once you free space or repair the storage";
 }
 // The values are those of NodeStatus.State in the API.
 enum class NodeState : uint8_t { kReady, kSilent, kFenced, kAwaitingReport, kUnhealthy, kUnheard };

@@ -210,6 +210,19 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: loop, kind: failed_vm}
             exp_annotations: {summary: "failed_vm: 1; see blixardctl cluster problems"}
+  - name: storage that fills up
+    interval: 1m
+    input_series:
+      - {series: 'blixard_problems{job="vms", instance="a", kind="low_storage_space"}', values: '0x5 3x30'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: BlixardVmStorageFull, exp_alerts: []}
+      - eval_time: 8m
+        alertname: BlixardVmStorageFull
+        exp_alerts:
+          - exp_labels: {severity: page, job: vms}
+            exp_annotations:
+              summary: "The storage of VMs is almost full, so guests may pause; see blixardctl cluster problems"
+      - {eval_time: 30m, alertname: BlixardNeedsAttention, exp_alerts: []}
   - name: problems of nodes and VMs
     interval: 1m
     input_series:

@@ -148,5 +148,16 @@ TEST_F(ProblemFinderTest, ScatteredReserveDoesNotAbsorbALargeVm) {
   EXPECT_THAT(List(), IsEmpty());
 }
 
+TEST_F(ProblemFinderTest, LowSpaceIsListedWhileItsHostCanClearIt) {
+  AddHostsWithTemplate("abc");
+  for (const char* host : {"a", "b"}) hosts.SetLowSpace(host, "almost full");
+  Wait(2);
+  EXPECT_THAT(List(), ElementsAre("LOW_STORAGE_SPACE a b"));
+  hosts["a"].PowerOff();
+  hosts.SetLowSpace("b", "");
+  Wait(kLease + 10);
+  EXPECT_THAT(List(), ElementsAre("SILENT_NODE a"));
+}
+
 }  // namespace
 }  // namespace blixard::scheduler::lifecycle

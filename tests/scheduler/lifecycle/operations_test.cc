@@ -96,7 +96,8 @@ TEST_F(OperationsTest, TimeoutAbortsATransferAndDrainTriesAnotherTarget) {
   Do(Drain("a"));
   const std::string first = Status("v").target;
   Wait(15);
-  EXPECT_EQ(Status("v").message, "the migration timed out");
+  EXPECT_THAT(Status("v").message,
+              testing::MatchesRegex("the migration timed out; .* --migration-timeout-seconds"));
   hosts["a"].stalls_transfers = false;
   Wait(20);
   ExpectRunsOnlyOn("v", first == "b" ? "c" : "b");

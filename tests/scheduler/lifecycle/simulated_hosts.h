@@ -111,6 +111,9 @@ class SimulatedHosts {
   void AddLiteralMac(const std::string& host, const std::string& mac) {
     installed_.at(host).mutable_templates()->rbegin()->add_literal_macs(mac);
   }
+  void SetLowSpace(const std::string& host, const std::string& text) {
+    installed_.at(host).set_low_space(text);
+  }
   void RemoveTemplates(const std::string& host) { installed_[host].clear_templates(); }
   void Downgrade(const std::string& host) {
     installed_.erase(host);

@@ -464,17 +464,18 @@ class ListAssignmentsRequest(_message.Message):
     def __init__(self, *, node: _Optional[str] = ..., incarnation: _Optional[int] = ..., known_version: _Optional[int] = ..., wait_seconds: _Optional[int] = ...) -> None: ...
 
 class ListAssignmentsResponse(_message.Message):
-    __slots__ = ["applied_index", "assignments", "inherited_owner_ids", "join_again", "load_interval_seconds", "owner_id", "records_status", "unchanged", "version"]
+    __slots__ = ["applied_index", "assignments", "inherited_owner_ids", "join_again", "load_interval_seconds", "owner_id", "records_low_space", "records_status", "unchanged", "version"]
     applied_index: int
     assignments: _containers.RepeatedCompositeFieldContainer[Assignment]
     inherited_owner_ids: _containers.RepeatedScalarFieldContainer[str]
     join_again: bool
     load_interval_seconds: int
     owner_id: str
+    records_low_space: bool
     records_status: bool
     unchanged: bool
     version: int
-    def __init__(self, *, applied_index: _Optional[int] = ..., version: _Optional[int] = ..., unchanged: bool = ..., assignments: _Optional[_Iterable[_Union[Assignment, _Mapping]]] = ..., records_status: bool = ..., load_interval_seconds: _Optional[int] = ..., owner_id: _Optional[str] = ..., inherited_owner_ids: _Optional[_Iterable[str]] = ..., join_again: bool = ...) -> None: ...
+    def __init__(self, *, applied_index: _Optional[int] = ..., version: _Optional[int] = ..., unchanged: bool = ..., assignments: _Optional[_Iterable[_Union[Assignment, _Mapping]]] = ..., records_status: bool = ..., load_interval_seconds: _Optional[int] = ..., owner_id: _Optional[str] = ..., inherited_owner_ids: _Optional[_Iterable[str]] = ..., join_again: bool = ..., records_low_space: bool = ...) -> None: ...
 
 class ListDisksRequest(_message.Message):
     __slots__ = ["consistency", "page_token", "states", "tenant", "vm_id"]
@@ -819,6 +820,7 @@ class Problem(_message.Message):
     FENCED_NODE: Problem.Kind
     FENCE_AWAITS_QUORUM: Problem.Kind
     FENCING_PAUSED: Problem.Kind
+    LOW_STORAGE_SPACE: Problem.Kind
     MASS_FAILURE: Problem.Kind
     MISPLACED_VM: Problem.Kind
     NODE_FENCING_PAUSED: Problem.Kind

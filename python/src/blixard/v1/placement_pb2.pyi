@@ -363,7 +363,7 @@ class GuestStatus(_message.Message):
     def __init__(self, *, pause: _Optional[_Union[GuestStatus.Pause, str]] = ..., mac_address: _Optional[str] = ..., ip_addresses: _Optional[_Iterable[str]] = ..., changed_disks: _Optional[str] = ..., departure: _Optional[str] = ..., local_state: _Optional[str] = ..., migration_percent: _Optional[int] = ..., migration_blocker: _Optional[str] = ..., console: _Optional[str] = ..., boot_log: _Optional[str] = ...) -> None: ...
 
 class HostStatus(_message.Message):
-    __slots__ = ["capabilities", "cpu_features", "more_templates", "problem", "templates"]
+    __slots__ = ["capabilities", "cpu_features", "low_space", "more_templates", "problem", "templates"]
     class Capability(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class Template(_message.Message):
@@ -382,10 +382,11 @@ class HostStatus(_message.Message):
     RESTART_POLICY: HostStatus.Capability
     capabilities: _containers.RepeatedScalarFieldContainer[HostStatus.Capability]
     cpu_features: _containers.RepeatedScalarFieldContainer[str]
+    low_space: str
     more_templates: bool
     problem: str
     templates: _containers.RepeatedCompositeFieldContainer[HostStatus.Template]
-    def __init__(self, *, problem: _Optional[str] = ..., capabilities: _Optional[_Iterable[_Union[HostStatus.Capability, str]]] = ..., templates: _Optional[_Iterable[_Union[HostStatus.Template, _Mapping]]] = ..., more_templates: bool = ..., cpu_features: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, *, problem: _Optional[str] = ..., capabilities: _Optional[_Iterable[_Union[HostStatus.Capability, str]]] = ..., templates: _Optional[_Iterable[_Union[HostStatus.Template, _Mapping]]] = ..., more_templates: bool = ..., cpu_features: _Optional[_Iterable[str]] = ..., low_space: _Optional[str] = ...) -> None: ...
 
 class LabelExpression(_message.Message):
     __slots__ = ["key", "op", "values"]

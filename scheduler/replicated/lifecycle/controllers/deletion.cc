@@ -218,28 +218,32 @@ std::string DescribeReleaser(const Editor& editor, const stored::Deletion& delet
                       "\" and is known to reach the disks", where);
 }
 
-// Prefers the disks' host, and then those that have not failed. O(unsuitable nodes).
+// Prefers the disks' host, and then those that have not failed. A node whose guests have paused
+// comes last among these: its storage may be lost, or only full. O(unsuitable nodes).
 NodeId ChooseReleaser(const Editor& editor, const stored::Deletion& deletion) {
   const IdIndex<std::string>& hosts = editor.index().releasing_hosts;
   const std::string& name = deletion.template_name();
   const auto is_healthy = [&](uint32_t node) {
-    const stored::NodeRecord& record = editor.table().node(NodeId{node});
-    return hosts.contains({name, node}) && IsHealthy(record) && !record.storage_lost() &&
+    return hosts.contains({name, node}) && IsHealthy(editor.table().node(NodeId{node})) &&
            MayRelease(editor, NodeId{node}, deletion);
-  };
-  const auto is_untried = [&](uint32_t node) {
-    return is_healthy(node) && std::ranges::count(deletion.failed_nodes(), node) == 0;
   };
   const stored::Disks& disks = editor.table().disks(deletion.vm());
   const auto host = static_cast<uint32_t>(FindDiskHost(editor.table(), editor.fleet(), disks));
-  for (const uint32_t node : {host, deletion.node()}) {
-    if (is_untried(node)) return NodeId{node};
+  for (const bool has_paused : {false, true}) {
+    const auto is_untried = [&](uint32_t node) {
+      return is_healthy(node) && editor.table().node(NodeId{node}).storage_lost() == has_paused &&
+             std::ranges::count(deletion.failed_nodes(), node) == 0;
+    };
+    for (const uint32_t node : {host, deletion.node()}) {
+      if (is_untried(node)) return NodeId{node};
+    }
+    if (disks.local()) continue;
+    for (auto at = hosts.lower_bound({name, 0}); at != hosts.end() && at->first == name; ++at) {
+      const auto node = static_cast<uint32_t>(at->second);
+      if (is_untried(node)) return NodeId{node};
+    }
   }
   if (disks.local()) return is_healthy(host) ? NodeId{host} : kNoNode;
-  for (auto at = hosts.lower_bound({name, 0}); at != hosts.end() && at->first == name; ++at) {
-    const auto node = static_cast<uint32_t>(at->second);
-    if (is_untried(node)) return NodeId{node};
-  }
   const auto oldest = std::ranges::find_if(deletion.failed_nodes(), is_healthy);
   return oldest == deletion.failed_nodes().end() ? kNoNode : NodeId{*oldest};
 }

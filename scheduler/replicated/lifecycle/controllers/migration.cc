@@ -22,7 +22,9 @@ namespace {
 
 using stored::Migration;
 
-constexpr char kMigrationTimedOut[] = "the migration timed out";
+constexpr char kMigrationTimedOut[] =
+    "the migration timed out; a large or busy guest may need a higher cluster settings "
+    "--migration-timeout-seconds";
 // An agent that has just restarted, or one up to 0.3.0, refuses a guest that has arrived before the
 // order for its transfer. Only the message tells that from a failure.
 constexpr char kGuestHasArrived[] = "the guest is already active on the target";
@@ -91,6 +93,9 @@ void RollBack(Editor& editor, PlacedVmRecord& guest) {
     Terminate(editor, guest, target, Copy::kDown);
     if (migration.runs_at_source()) {
       Reassign(IsAtRest(record) ? PowerState::kDown : PowerState::kRunning, record);
+    } else if (migration.powered_off()) {
+      MarkFailed(editor.table(), editor.now(), stored::LifecycleRequest::Report::Guest::POWERED_OFF,
+                 record);
     } else {
       if (!editor.table().node(guest.vm.node).fenced())
         CountArrival(editor, target.node, Arrival::kReceiveFailed);

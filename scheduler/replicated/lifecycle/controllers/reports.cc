@@ -70,6 +70,7 @@ bool HasRunSinceBackup(const Editor& editor, const PlacedVmRecord& guest,
 
 // An agent reports all that it knows, whatever the feature level.
 stored::HostRecord ForLevel(const Editor& editor, stored::HostRecord host) {
+  if (editor.state().level() < kStorageLevel) host.clear_low_space();
   if (editor.state().level() >= kSafetyLevel) return host;
   for (stored::HostRecord::Template& each : *host.mutable_templates()) {
     each.clear_outdated();
@@ -159,6 +160,9 @@ void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Report
       record.set_cpu(editor.InternCpu(cpus[cpu - 1]));
   }
   if (IsMigrating(record)) {
+    if (node == guest.vm.node && reported.exit() == Reported::POWERED_OFF &&
+        editor.state().level() >= kStorageLevel)
+      record.mutable_migration()->set_powered_off(true);
     editor.Put(guest);
     return ReportMigration(editor, std::move(guest), node, reported.state());
   }
