@@ -12,6 +12,7 @@ files=$root/packaging/agent
 
 install_programs "$tree" "$version" "$built/agent/blixard-agent"
 install -D -m 0644 -t "$tree/lib/systemd/system" "$files/blixard-agent.service"
+install -D -m 0644 "$files/libvirt-guests.conf" "$tree/lib/systemd/system/libvirt-guests.service.d/blixard-agent.conf"
 install -D -m 0644 -t "$tree/etc/blixard" "$files/agent.conf"
 install -d "$tree/etc/blixard/templates"
 install -D -m 0644 -t "$tree/usr/share/doc/blixard-agent/examples" "$files"/{cloud-image.xml,{devices,storage}.conf}

@@ -9,7 +9,7 @@
   <cpu mode='host-model'/>
   <devices>
     <disk type='file' device='disk'>
-      <driver name='qemu' type='qcow2' cache='none'/>
+      <driver name='qemu' type='qcow2' cache='none' error_policy='stop' discard='unmap'/>
       <source file='/srv/vms/${id}.qcow2'/>
       <target dev='vda' bus='virtio'/>
     </disk>

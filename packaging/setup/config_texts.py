@@ -72,6 +72,7 @@ settings:
   balancer_mode: apply  # moves VMs off overloaded hosts, and makes room for a blocked recovery
   failover_reserve_percent: {reserve_percent}  # the largest host's share of the cluster, assuming equal hosts
   mac_prefix: "{mac_prefix}"  # must differ between the clusters of a network
+  migration_timeout_seconds: 14400  # lets large or busy guests finish; a stalled transfer is aborted much sooner
 pools:
   - {{name: shared, default_storage: true}}  # the storage that all hosts mount
 nodes:{nodes}

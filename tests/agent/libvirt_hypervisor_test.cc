@@ -228,6 +228,8 @@ TEST_F(LibvirtTest, AcceptsTheShippedTemplate) {
   run.tenant = "default";
   ASSERT_EQ(guest_.Step(run), "running");
   EXPECT_EQ(Xml("devices/disk/source/@file"), "/srv/vms/1.qcow2");
+  EXPECT_EQ(Xml("devices/disk/driver/@error_policy"), "stop");
+  EXPECT_EQ(Xml("devices/disk/driver/@discard"), "unmap");
   EXPECT_EQ(guest_.report().status->console, "virsh -c 'test:///default' console blixard-1");
   EXPECT_EQ(guest_.report().status->boot_log, "/srv/vms/1-console.log");
 }

@@ -53,7 +53,7 @@ class ReplicasTest(WorkstationTest):
         manifest.write_text(manifest.read_text().replace(", labels", ", vcpu: 8, memory: 32, labels"))
         self.await_success(f"apply -f {manifest}")
         self.assertEqual(self.ctl("node list -l blixard/replica=3 -o name"), "1.10\n")
-        for setting in "failover_reserve_percent: 34", "default_policy: most_available":
+        for setting in "failover_reserve_percent: 34", "default_policy: most_available", "timeout_seconds: 14400":
             self.assertIn(setting, self.ctl("export"))
 
         self.ctl("node set a --label rack=r1 --overcommit-vcpu 4 --reserved-for shop")
