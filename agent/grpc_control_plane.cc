@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <utility>
 
 #include "absl/types/span.h"
 #include "rpc/client/operations_client.h"
@@ -129,6 +130,7 @@ uint64_t ReadBootId() {
 v1::HostStatus ToProto(const HostStatus& host, const NodeIdentity& node) {
   v1::HostStatus status;
   status.set_problem(ToMessage(host.problem));
+  if (!host.low_space.empty()) status.set_low_space(ToMessage(host.low_space));
   if (node.knows_templates) status.add_capabilities(v1::HostStatus::PROGRAMS);
   status.add_capabilities(v1::HostStatus::MAC_PREFIX);
   status.add_capabilities(v1::HostStatus::RESTART_POLICY);
@@ -221,8 +223,8 @@ class GrpcSession final : public Session {
       load_interval_seconds_ = response->load_interval_seconds();
     } while (response->unchanged());
     // The next incarnation reports everything again.
-    const bool recorded_status = std::exchange(records_status_, response->records_status());
-    if (version_ != 0 && records_status_ && !recorded_status) {
+    const std::pair records(response->records_status(), response->records_low_space());
+    if (std::exchange(records_, records) < records && version_ != 0) {
       has_level_risen_ = true;
       return absl::FailedPreconditionError("the feature level has risen; joining again");
     }
@@ -307,7 +309,7 @@ class GrpcSession final : public Session {
   std::atomic<bool>& has_level_risen_;
   uint64_t version_ = 0;
   uint64_t sequence_ = 0;
-  bool records_status_ = false;
+  std::pair<bool, bool> records_;  // what the cluster records of a report; it only rises
   std::atomic<uint32_t> load_interval_seconds_ = 0;
   std::atomic<uint64_t> leader_term_ = 0;
 };

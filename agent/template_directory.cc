@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <set>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -111,6 +112,7 @@ TemplateStatus TemplateDirectory::Check(const std::string& name) const {
 std::vector<TemplateStatus> TemplateDirectory::List() {
   const std::lock_guard lock(mutex_);
   std::map<std::string, Checked> earlier = std::exchange(checked_, {});
+  std::set<std::string> directories;
   std::error_code error;
   for (std::filesystem::directory_iterator file(options_.path, error), end; !error && file != end;
        file.increment(error)) {
@@ -121,9 +123,14 @@ std::vector<TemplateStatus> TemplateDirectory::List() {
                      HashAttributes(PathOf(name, "release")));
     Checked& checked = checked_[name] = std::move(earlier[name]);
     // The cause of a problem can lie elsewhere, such as a missing interpreter.
-    if (checked.files != files || !checked.status.problem.empty())
-      checked = {.files = files, .status = Check(name)};
+    if (checked.files != files || !checked.status.problem.empty()) {
+      checked = {.files = files,
+                 .status = Check(name),
+                 .directories = ListVmDirectories(options_.path, name)};
+    }
+    directories.insert(checked.directories.begin(), checked.directories.end());
   }
+  storage_.Watch(std::move(directories));
   std::vector<TemplateStatus> templates;
   templates.reserve(checked_.size());
   for (const auto& [name, checked] : checked_) templates.push_back(checked.status);

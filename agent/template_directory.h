@@ -18,6 +18,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "agent/reconcile/templates.h"
+#include "agent/storage_probe.h"
 
 namespace blixard::agent {
 
@@ -39,6 +40,8 @@ class TemplateDirectory final : public Templates {
   absl::Status Release(const Assignment& assignment, const std::stop_token& stop) override;
   absl::Status CheckDisks(const Assignment& assignment) override;
   std::string DescribeLeftovers(const Assignment& assignment) override;
+  // Covers the templates of the latest List.
+  StorageStatus PollStorage() override { return storage_.Poll(Clock::now()); }
 
  private:
   // Of each program at once, so that one that hangs delays no other. The timeout starts with the
@@ -48,6 +51,7 @@ class TemplateDirectory final : public Templates {
   struct Checked {
     size_t files = 0;  // a hash of their attributes
     TemplateStatus status{};
+    std::set<std::string> directories{};  // of its VMs' own files
   };
 
   // Returns false if a stop is requested first.
@@ -66,6 +70,7 @@ class TemplateDirectory final : public Templates {
   std::multiset<std::string> running_;  // the names of programs
   std::mutex mutex_;
   std::map<std::string, Checked> checked_;  // by name
+  StorageProbe storage_;
 };
 
 }  // namespace blixard::agent

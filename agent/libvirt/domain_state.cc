@@ -7,6 +7,7 @@
 #include <optional>
 #include <thread>
 
+#include "absl/strings/match.h"
 #include "agent/libvirt/connection.h"
 
 namespace blixard::agent {
@@ -92,7 +93,9 @@ Guest ClassifyPaused(int reason) {
     default:
       return {.state = GuestState::kRunning,
               .detail = "the guest is paused",
-              .status = {.pause = Pause::kPaused}};
+              .status = {.pause = Pause::kPaused},
+              // libvirt has no reason for QEMU's state after an internal error of KVM.
+              .may_have_crashed = reason == VIR_DOMAIN_PAUSED_UNKNOWN};
   }
 }
 
@@ -142,6 +145,13 @@ Guest ClassifyIdleDomain(virDomainState state, int reason) {
     default:
       return {.state = GuestState::kRunning};
   }
+}
+
+// libvirt passes on only the text of QEMU's error.
+absl::Status ClassifyResume(const absl::Status& result) {
+  return absl::StrContains(result.message(), "Resetting the Virtual Machine is required")
+             ? absl::DataLossError(result.message())
+             : result;
 }
 
 absl::StatusOr<Guest> ReadGuestState(virDomain* domain) {

@@ -6,6 +6,7 @@
 
 #include <chrono>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "agent/reconcile/hypervisor.h"
 
@@ -19,6 +20,9 @@ absl::StatusOr<Guest> ReadGuestState(virDomain* domain);
 
 // For a domain without a job. `reason` is as virDomainGetState returns it.
 Guest ClassifyIdleDomain(virDomainState state, int reason);
+
+// Turns QEMU's refusal to resume a guest that needs a reset into kDataLoss.
+absl::Status ClassifyResume(const absl::Status& result);
 
 }  // namespace blixard::agent
 

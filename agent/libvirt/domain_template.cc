@@ -16,6 +16,9 @@ namespace {
 constexpr size_t kMaxTemplateBytes = 1 << 20;
 constexpr char kTenants[] = "metadata/blixard:template/blixard:tenant";
 constexpr char kMarks[] = "metadata/blixard:template/blixard:marks";
+constexpr char kVmFiles[] =
+    "((devices/disk | os/nvram)/source/@file | devices/disk/source/@dev | os/nvram)"
+    "[contains(., '${id}')]";
 
 absl::StatusOr<std::string> ReadFile(const std::string& path) {
   std::error_code error;
@@ -126,11 +129,21 @@ absl::StatusOr<std::vector<std::string>> ListVmFiles(const std::string& director
   const absl::StatusOr<XmlDocument> xml = ParseTemplate(directory, assignment.template_name);
   if (!xml.ok()) return NameTemplate(xml.status(), assignment.template_name);
   std::vector<std::string> files;
-  for (const XmlNode& path : xml->root().Select(
-           "((devices/disk | os/nvram)/source/@file | devices/disk/source/@dev | os/nvram)"
-           "[contains(., '${id}')]"))
+  for (const XmlNode& path : xml->root().Select(kVmFiles))
     files.push_back(ExpandText(path, assignment));
   return files;
+}
+
+std::set<std::string> ListVmDirectories(const std::string& directory, const std::string& name) {
+  const absl::StatusOr<XmlDocument> xml = ParseTemplate(directory, name);
+  if (!xml.ok()) return {};
+  std::set<std::string> directories;
+  for (const XmlNode& file : xml->root().Select(kVmFiles)) {
+    const std::string path = file.Text();
+    const std::filesystem::path fixed = path.substr(0, path.find("${"));
+    if (fixed.is_absolute()) directories.insert(fixed.parent_path());
+  }
+  return directories;
 }
 
 absl::StatusOr<std::string> FindMarkDirectory(const std::string& directory,

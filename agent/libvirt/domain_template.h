@@ -2,6 +2,7 @@
 #ifndef BLIXARD_AGENT_LIBVIRT_DOMAIN_TEMPLATE_H_
 #define BLIXARD_AGENT_LIBVIRT_DOMAIN_TEMPLATE_H_
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,10 @@ absl::Status CheckTemplate(const std::string& directory, const std::string& name
 // since a VM that may no longer use it still has them.
 absl::StatusOr<std::vector<std::string>> ListVmFiles(const std::string& directory,
                                                      const Assignment& assignment);
+
+// The directories that hold those files for all VMs: each absolute path, cut at the last slash
+// before its first variable. Empty if the template is not well-formed.
+std::set<std::string> ListVmDirectories(const std::string& directory, const std::string& name);
 
 // The directory in <marks>, or empty. As above, the template need only be well-formed.
 absl::StatusOr<std::string> FindMarkDirectory(const std::string& directory,

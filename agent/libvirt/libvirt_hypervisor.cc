@@ -302,7 +302,7 @@ absl::Status LibvirtHypervisor::PinVcpus(virDomain* domain, const Assignment& as
 
 absl::Status LibvirtHypervisor::Resume(VmId vm) {
   LOG(INFO) << "resuming " << DomainName(vm);
-  return WithDomain(vm, ResumeDomain);
+  return ClassifyResume(WithDomain(vm, ResumeDomain));
 }
 
 absl::Status LibvirtHypervisor::Shutdown(VmId vm) {

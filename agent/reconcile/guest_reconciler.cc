@@ -146,7 +146,8 @@ void GuestReconciler::NoteDeparture(const Guest& guest) {
 }
 
 void GuestReconciler::AddStatus(const Guest& guest, GuestReport& report) const {
-  report.exit = progress_.exit;
+  report.exit =
+      assignment_.is_migrating && guest.has_powered_off ? Exit::kPoweredOff : progress_.exit;
   report.prepared = progress_.prepared;
   if (progress_.prepared) report.disks = *progress_.disks;
   report.mac_prefix = guest.mac_prefix;
@@ -171,8 +172,8 @@ GuestReconciler::Result GuestReconciler::Run(const Guest& guest, Clock::time_poi
     progress_.attempted = true;
     if (progress_.error.ok())
       progress_.exit = guest.has_powered_off ? Exit::kPoweredOff : Exit::kAborted;
-    return Settled(ReportedState::kFailed,
-                   ErrorOr(guest.detail.empty() ? "the guest has ended" : guest.detail));
+    const std::string& cause = progress_.outcome.empty() ? guest.detail : progress_.outcome;
+    return Settled(ReportedState::kFailed, ErrorOr(cause.empty() ? "the guest has ended" : cause));
   }
   if (!assignment_.unblocked && !guest.status.changed_disks.empty())
     return Settled(ReportedState::kUnknown, "not started, because " + DescribeChange(guest));
@@ -190,12 +191,18 @@ GuestReconciler::Result GuestReconciler::KeepRunning(const Guest& guest, Clock::
     progress_.repeat_at.reset();
   }
   const bool is_asked = assignment_.resume && !std::exchange(progress_.resumed, true);
+  const bool was_tested = std::exchange(progress_.tested_pause, guest.may_have_crashed);
+  const bool needs_test = guest.may_have_crashed && !was_tested;
   absl::Status status;
   if (guest.status.pause != Pause::kNone &&
-      (is_asked || (has_io_error && now >= progress_.repeat_at))) {
+      (is_asked || needs_test || (has_io_error && now >= progress_.repeat_at))) {
     progress_.repeat_at.reset();
     status = hypervisor_.Resume(assignment_.vm);
     if (status.ok()) return {};  // not at once, since it may pause again
+    if (guest.may_have_crashed && absl::IsDataLoss(status)) {
+      progress_.tested_pause = false;  // in case the kill fails
+      return Kill("the guest crashed: its hypervisor had stopped it, and could not resume it");
+    }
   }
   status.Update(hypervisor_.Adjust(assignment_));
   Result result = Settled(ReportedState::kRunning, status.ok() ? guest.detail : MessageOf(status));

@@ -56,6 +56,7 @@ class GuestReconciler {
     std::shared_ptr<DiskReport> disks{};       // `call_` writes it, so read it only once `prepared`
     std::shared_ptr<std::string> leftovers{};  // likewise, once the release has ended
     bool resumed = false;
+    bool tested_pause = false;  // by a resume, since Guest::may_have_crashed was last unset
     bool killed = false;
     bool removed = false;
     Exit exit = Exit::kNone;

@@ -67,6 +67,8 @@ struct Guest {
   GuestStatus status{};  // without a departure
   // The Assignment::owner_id that it was marked with, or empty. Unset: the hypervisor has no marks.
   std::optional<std::string> owner_id{};
+  // It is paused, and only Resume can tell whether it has crashed. The agent tries that once.
+  bool may_have_crashed = false;
 };
 
 // Mirrors UnknownGuest in rpc/proto/placement.proto.
@@ -131,7 +133,8 @@ class Hypervisor {
   // Applies the assignment to a running guest. The error says what it could not apply. By default,
   // a resize takes effect at the next start.
   virtual absl::Status Adjust(const Assignment&) { return absl::OkStatus(); }
-  // Resumes a paused guest, or wakes a suspended one.
+  // Resumes a paused guest, or wakes a suspended one. kDataLoss, if Guest::may_have_crashed: it
+  // has crashed, so the agent kills it.
   virtual absl::Status Resume(VmId) { return Unsupported("resuming"); }
 
   // Says why this host cannot accept the guest by live migration.

@@ -30,6 +30,7 @@ Reconciler::Reconciler(Hypervisor& hypervisor, Templates& templates,
                        const ReconcilerOptions& options)
     : hypervisor_(hypervisor), templates_(templates), options_(options) {
   threads_.emplace_back([this] { Scan(); });
+  threads_.emplace_back([this] { WatchStorage(); });
   for (size_t i = 0; i < options.workers; ++i) threads_.emplace_back([this] { Work(); });
 }
 
@@ -164,9 +165,24 @@ void Reconciler::Scan() {
     host_ = {.problem = std::string(active.status().message()),
              .templates = std::move(templates),
              .features = std::move(features)};
-    if (host_ != acknowledged_host_) report_ready_.notify_all();
+    if (ComputeHostStatus() != acknowledged_host_) report_ready_.notify_all();
     RecordScan(active, changed);
     if (active.ok() && had_listing && resets == resets_) FindUnknown(*active, std::move(defined));
+  } while (!stopped_.wait_for(lock, options_.scan_interval, [this] { return stopping_; }));
+}
+
+// It is apart from the scan, because hung storage can block the hypervisor too.
+void Reconciler::WatchStorage() {
+  std::unique_lock lock(mutex_);
+  do {
+    lock.unlock();
+    StorageStatus storage = templates_.PollStorage();
+    lock.lock();
+    if (storage == storage_) continue;
+    LOG_IF(WARNING, !storage.problem.empty()) << storage.problem;
+    LOG_IF(WARNING, !storage.low_space.empty()) << storage.low_space;
+    storage_ = std::move(storage);
+    report_ready_.notify_all();
   } while (!stopped_.wait_for(lock, options_.scan_interval, [this] { return stopping_; }));
 }
 
@@ -227,6 +243,10 @@ HostStatus Reconciler::ComputeHostStatus() const {
   HostStatus host = host_;
   if (scan_started_ && Clock::now() - *scan_started_ >= options_.scan_timeout)
     host.problem = "the hypervisor or the template directory does not respond";
+  // The storage comes first, as the likely cause of the other problem.
+  if (!storage_.problem.empty())
+    host.problem = storage_.problem + (host.problem.empty() ? "" : "; " + host.problem);
+  host.low_space = storage_.low_space;
   return host;
 }
 

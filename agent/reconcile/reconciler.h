@@ -78,6 +78,7 @@ class Reconciler {
   Slot* FindNextDue();
   void Step(Slot& slot, std::unique_lock<std::mutex>& lock);
   void Scan();
+  void WatchStorage();
   void RecordScan(const absl::StatusOr<ActiveGuests>& active, const std::vector<VmId>& modified);
   void FindUnknown(const ActiveGuests& active, std::vector<DefinedGuest> defined);
   void InspectUnknown(std::unique_lock<std::mutex>& lock);
@@ -104,6 +105,7 @@ class Reconciler {
   // may have begun to send them.
   std::optional<std::set<VmId>> inherited_;
   HostStatus host_;
+  StorageStatus storage_;
   std::optional<HostStatus> acknowledged_host_;
   std::optional<Clock::time_point> scan_started_;  // of the one in progress
   bool has_scanned_ = false;

@@ -40,6 +40,7 @@ struct HostStatus {
   std::string problem{};
   std::optional<std::vector<TemplateStatus>> templates{};  // unset until they have been listed
   HostFeatures features{};
+  std::string low_space{};
 
   bool operator==(const HostStatus&) const = default;
 };

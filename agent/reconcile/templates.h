@@ -35,6 +35,14 @@ struct DiskReport {
   bool operator==(const DiskReport&) const = default;
 };
 
+// The storage on which this host keeps the VMs' disks. Each text is empty if all is well.
+struct StorageStatus {
+  std::string problem{};    // it does not respond, which makes the node unhealthy
+  std::string low_space{};  // it is almost full, which is only listed
+
+  bool operator==(const StorageStatus&) const = default;
+};
+
 // Thread-safe.
 class Templates {
  public:
@@ -57,6 +65,8 @@ class Templates {
   virtual absl::Status CheckDisks(const Assignment&) { return absl::OkStatus(); }
   // Called after a successful Release. Says what that has left alone, for the deletion's result.
   virtual std::string DescribeLeftovers(const Assignment&) { return ""; }
+  // Called every second. It must not wait for the storage.
+  virtual StorageStatus PollStorage() { return {}; }
 };
 
 }  // namespace blixard::agent

@@ -229,6 +229,29 @@ TEST_F(NodeAgentTest, ReportsAHypervisorThatIsDownOrHangs) {
   EXPECT_TRUE(becomes(""));
 }
 
+TEST_F(NodeAgentTest, ReportsItsStorageEvenWhileTheHypervisorHangs) {
+  const auto becomes = [&](const std::string& problem, const std::string& low_space) {
+    return Eventually([&] {
+      const HostStatus host = plane_.state().host;
+      return host.problem == problem && host.low_space == low_space;
+    });
+  };
+  Start();
+  Assign({Order(kRun, 1)});
+  ASSERT_TRUE(Reports("running"));
+  host_.SetStorage({.low_space = "full"});
+  EXPECT_TRUE(becomes("", "full"));
+  host_.Hold("ListActive");
+  ASSERT_TRUE(becomes("the hypervisor or the template directory does not respond", "full"));
+  host_.SetStorage({.problem = "hung"});
+  EXPECT_TRUE(becomes("hung; the hypervisor or the template directory does not respond", ""));
+  host_.ReleaseAll();
+  EXPECT_TRUE(becomes("hung", ""));
+  host_.SetStorage({});
+  EXPECT_TRUE(becomes("", ""));
+  EXPECT_EQ(host_.count("Shutdown 1") + host_.count("Kill 1"), 0);
+}
+
 TEST_F(NodeAgentTest, ReportsAChangedDefinition) {
   Start();
   Assign({Order(kRun, 1)});

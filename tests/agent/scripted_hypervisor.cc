@@ -16,6 +16,16 @@ void ScriptedHypervisor::Set(VmId vm, GuestState state) {
   guests_[vm].state = state;
 }
 
+void ScriptedHypervisor::SetStorage(StorageStatus storage) {
+  const std::lock_guard lock(mutex_);
+  storage_ = std::move(storage);
+}
+
+StorageStatus ScriptedHypervisor::PollStorage() {
+  const std::lock_guard lock(mutex_);
+  return storage_;
+}
+
 GuestState ScriptedHypervisor::state(VmId vm) const {
   const std::lock_guard lock(mutex_);
   return guests_[vm].state;
@@ -87,7 +97,11 @@ std::vector<VmId> ScriptedHypervisor::TakeChanged() {
 }
 
 absl::Status ScriptedHypervisor::Resume(VmId vm) {
-  return Call(Name("Resume", vm), [&] { guests_[vm].status.pause = Pause::kNone; });
+  return Call(Name("Resume", vm), [&] {
+    guests_[vm].status.pause = Pause::kNone;
+    guests_[vm].may_have_crashed = false;
+    guests_[vm].detail.clear();
+  });
 }
 
 absl::Status ScriptedHypervisor::Prepare(const Assignment& assignment,

@@ -23,6 +23,7 @@ class ScriptedHypervisor final : public Hypervisor, public Templates {
   void Set(VmId vm, GuestState state);
   void Change(VmId vm, const std::function<void(Guest&)>& change);  // which TakeChanged reports
   void AddPrograms() { has_programs_ = true; }
+  void SetStorage(StorageStatus storage);
   GuestState state(VmId vm) const;
   int count(const std::string& call) const;
 
@@ -55,6 +56,7 @@ class ScriptedHypervisor final : public Hypervisor, public Templates {
   bool HasPrepare(const Assignment& /*assignment*/) const override { return has_programs_; }
   absl::Status Prepare(const Assignment& assignment, const std::stop_token& stop) override;
   absl::Status Release(const Assignment& assignment, const std::stop_token& stop) override;
+  StorageStatus PollStorage() override;
 
  private:
   absl::Status Call(const std::string& call, const std::function<void()>& effect = [] {}) const;
@@ -66,6 +68,7 @@ class ScriptedHypervisor final : public Hypervisor, public Templates {
   mutable std::map<VmId, Guest> guests_;
   std::set<std::string> held_;
   std::vector<VmId> changed_;
+  StorageStatus storage_;
   std::atomic<bool> has_programs_ = false;
 };
 
