@@ -113,6 +113,7 @@ adduser                  program:adduser             the users of the packages
 busybox-static           program:busybox             its initramfs
 iproute2                 program:ip                  the network between its hosts
 openssl                  program:openssl             certificates for its migration
+bindfs                   program:bindfs              shared storage that hangs or fails
 LIST
 }
 

@@ -1,5 +1,6 @@
 # A boot sector that prints a counter to the serial port at every timer tick, 18 times a second.
 # With BURN defined, it spins between the ticks. With STORE, it keeps the counter on its disk, at 512 KiB.
+# With GROW, it writes to a new part of its disk at every tick.
         .code16
         xor %ax, %ax
         mov %ax, %ds
@@ -22,6 +23,11 @@ spin:   cmp 0x46c, %ax
 .ifdef STORE
         mov %esi, 0x9000
         mov $0x4300, %ax        # extended write
+        call sector
+.endif
+.ifdef GROW
+        addl $8, 0x7c00 + request + 8
+        mov $0x4300, %ax
         call sector
 .endif
         mov $8, %cx
