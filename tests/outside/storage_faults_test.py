@@ -115,6 +115,10 @@ class Scenarios:
         self.await_problems("^no problems")
         self.expect_guests(a1=("a", 1), a2=("a", 1), b1=("b", 1), b2=("b", 1))
         (self.storage / "ballast").unlink()
+
+    def migration(self) -> None:
+        self.lab.finish(self.lab.start("vm", "migrate", "a2", "--to=b"), "SUCCEEDED")
+        self.expect_guests(a1=("a", 1), a2=("b", 1), b1=("b", 1), b2=("b", 1))
         self.delete("a2")
         self.delete("b2")
 
@@ -151,7 +155,8 @@ def run(directory: Path) -> None:
     expect(ctypes.CDLL(None).unshare(CLONE_NEWNS) == 0, "cannot create a mount namespace; run this as root")
     execute("mount", "--make-rprivate", "/")
     scenarios = Scenarios(directory)
-    for scenario in scenarios.full, scenarios.hung_everywhere, scenarios.hung_on_one_host, scenarios.failing:
+    for scenario in (scenarios.full, scenarios.migration, scenarios.hung_everywhere, scenarios.hung_on_one_host,
+                     scenarios.failing):
         say(f"scenario: {scenario.__name__}")
         scenario()
 
