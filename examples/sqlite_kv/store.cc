@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "examples/sqlite_kv/commands.h"
 #include "examples/sqlite_kv/connection.h"
 #include "examples/sqlite_kv/database.h"
@@ -176,10 +177,16 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const std::string& path) {
   return std::make_unique<SqliteStore>(*std::move(database));
 }
 
-// A copy of the file alone would miss the WAL of a database that was not closed.
+// A copy of the file alone would miss the WAL of a database that was not closed. SQLite copies
+// damaged rows and indexes without an error, so they are checked first.
 absl::Status Store::CopyBackup(const std::string& backup, const std::string& path) {
   const absl::StatusOr<std::unique_ptr<Connection>> source = Connection::Open(backup);
-  return source.ok() ? (*source)->CopyInto(path) : source.status();
+  if (!source.ok()) return source.status();
+  const absl::Status checked = (*source)->Query("PRAGMA integrity_check(1)", {}, [](Row row) {
+    if (row.Bytes(0) == "ok") return absl::OkStatus();
+    return absl::DataLossError(absl::StrCat("the backup is damaged: ", row.Bytes(0)));
+  });
+  return checked.ok() ? (*source)->CopyInto(path) : checked;
 }
 
 }  // namespace blixard::sqlite_kv

@@ -228,6 +228,19 @@ class BackupTest(GroupTest):
             self.assertEqual(self.run_restore(empty, target, *flags).returncode, 2, flags)
 
     @sqlite_only
+    def test_damaged_backup_is_refused(self) -> None:
+        replica = self.start(1)
+        self.fill(3)
+        file = self.back_up(replica)
+        with contextlib.closing(sqlite3.connect(file)) as database:
+            (index_end,) = database.execute(
+                "SELECT rootpage * page_size FROM sqlite_schema, pragma_page_size WHERE type = 'index'").fetchone()
+        content = file.read_bytes()
+        key = content.rindex(b"key3", 0, index_end)
+        file.write_bytes(content[:key] + b"key4" + content[key + 4:])  # only in the index, so every row still reads
+        self.check_restore_fails(file, self.directory / "target", "is damaged")
+
+    @sqlite_only
     def test_import_as_in_the_manual(self) -> None:
         script = re.search(r"```sql\n(.*?)```", Path("docs/checkpoints.md").read_text(), re.DOTALL)[1]
         rows, last_entry = script.split("CREATE TABLE last_entry")
