@@ -118,7 +118,8 @@ Reading ReplicaServer::Parts::Read() {
   reading.calls = server->CountCalls();
   reading.forwarding = forwarder->Count();
   reading.dropped_log_lines = DroppedLogLines();
-  reading.log_bytes = reading.replica.storage.segments * raft::WalOptions().segment_bytes;
+  reading.log_bytes = (reading.replica.storage.segments * raft::WalOptions().segment_bytes) +
+                      reading.replica.kept_log_bytes;
   for (size_t stage = 0; stage < raft::kStages; ++stage) {
     reading.latencies[stage] = replica.Latencies(static_cast<raft::Stage>(stage));
   }

@@ -191,7 +191,8 @@ void ClusterService::Describe(const raft::ReplicaStatus& status,
   }
   FillIn(status.space, response->mutable_disk());
   response->mutable_disk()->set_log_files(status.storage.segments);
-  response->mutable_disk()->set_log_bytes(status.storage.segments * log_file_bytes_);
+  response->mutable_disk()->set_log_bytes((status.storage.segments * log_file_bytes_) +
+                                          status.kept_log_bytes);
   for (size_t stage = 0; stage < raft::kStages; ++stage) {
     v1::StageLatency& latency = *response->add_latencies();
     latency.set_stage(std::string(raft::StageName(static_cast<raft::Stage>(stage))));

@@ -23,6 +23,12 @@ void FeedChecks::OnMessage(const Message& message) {
     peers_[message.from].is_excused = true;
 }
 
+void FeedChecks::OnStarted(ReplicaId id, LogIndex snapshot) {
+  Peer& peer = peers_[id];
+  peer.snapshot = snapshot;
+  peer.must_be_kept = history_->first() <= snapshot;
+}
+
 void FeedChecks::OnShortage() {
   for (auto& [id, peer] : peers_) peer.must_be_kept = false;
 }
@@ -30,12 +36,10 @@ void FeedChecks::OnShortage() {
 bool FeedChecks::OnSnapshot(const Message& snapshot) {
   if (history_ == nullptr) return true;
   const uint64_t membership = MembershipOf(snapshot.context);
-  const Peer before =
-      std::exchange(peers_[snapshot.to], {.term = snapshot.term,
-                                          .membership = membership,
-                                          .snapshot = snapshot.log.index,
-                                          .lags = true,
-                                          .must_be_kept = history_->first() <= snapshot.log.index});
+  const Peer before = std::exchange(peers_[snapshot.to], {.term = snapshot.term,
+                                                          .membership = membership,
+                                                          .snapshot = snapshot.log.index,
+                                                          .lags = true});
   if (before.is_excused || snapshot.wants_snapshot) return true;
   const LogIndex match = MatchOf(snapshot.to);
   if (match < before.snapshot) return true;  // that one has not arrived

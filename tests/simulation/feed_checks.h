@@ -21,6 +21,8 @@ class FeedChecks {
 
   // Before the loop gets it.
   void OnMessage(const Message& message);
+  // The transfer begins, with a snapshot that may be newer than the one that was asked for.
+  void OnStarted(ReplicaId id, LogIndex snapshot);
   void OnReadError(ReplicaId peer) { peers_[peer].is_excused = true; }
   // A limit or a full disk may cost the peers their log.
   void OnShortage();

@@ -609,6 +609,8 @@ void VirtualReplica::RunCourier() {
   for (SnapshotEvent& event : events) {
     if (event.kind == SnapshotEvent::Kind::kFullWanted) {
       NoteFullWanted();
+    } else if (event.kind == SnapshotEvent::Kind::kStarted) {
+      feed_checks_->OnStarted(event.message.to, event.meta.last.index);
     } else if (event.kind == SnapshotEvent::Kind::kFed) {
       NoteFed(event);
     } else if (event.status.ok()) {

@@ -118,6 +118,8 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
       return OnFullWanted(event.message);
     case SnapshotEvent::Kind::kNotSynced:
       return;  // CheckSnapshots has ended the round
+    case SnapshotEvent::Kind::kStarted:
+      return lagging_.OnStarted(event);
     case SnapshotEvent::Kind::kDelivered:
       return OnDelivered(event);
     case SnapshotEvent::Kind::kFed:

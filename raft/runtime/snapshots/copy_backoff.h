@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -41,14 +42,15 @@ class CopyBackoff {
   }
 
  private:
-  using Member = std::pair<ReplicaId, uint64_t>;  // another one once it is added again
+  // Another one once it is added again, or has come back with an empty disk.
+  using Member = std::tuple<ReplicaId, uint64_t, bool>;
   struct Failure {
     uint64_t until = 0;
     absl::Status error;
   };
 
   static Member MemberOf(const Message& snapshot) {
-    return {snapshot.to, MembershipOf(snapshot.context)};
+    return {snapshot.to, MembershipOf(snapshot.context), snapshot.wants_snapshot};
   }
 
   std::optional<uint64_t> begun_;

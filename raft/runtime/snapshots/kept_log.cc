@@ -17,10 +17,12 @@ void KeptLog::OnCopy(uint64_t bytes) {
   }
 }
 
-void KeptLog::MakeRoom(uint64_t bytes) {
+void KeptLog::MakeRoom(uint64_t bytes, uint64_t reserves) {
   if (!wants_trim() && budget_.bytes_ == 0) return;
   const uint64_t kept = std::max<uint64_t>(budget_.bytes_, this->bytes());
-  const bool can_fit = bytes <= kept || bytes - kept <= storage_.space().free_bytes;
+  const LogSpace space = storage_.space();
+  const uint64_t needed = bytes + (reserves * (space.wanted_bytes / 2));
+  const bool can_fit = needed <= kept || needed - kept <= space.free_bytes;
   while (ReleaseOne(can_fit ? bytes : 0)) {
   }
 }

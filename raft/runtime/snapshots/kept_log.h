@@ -1,4 +1,4 @@
-// Bounds the disk space of the log that a leader keeps for its peers (log_feeds.h).
+// Bounds the disk space of the log that a leader keeps for its peers (lagging_peers.h).
 #ifndef BLIXARD_RAFT_RUNTIME_SNAPSHOTS_KEPT_LOG_H_
 #define BLIXARD_RAFT_RUNTIME_SNAPSHOTS_KEPT_LOG_H_
 
@@ -52,8 +52,9 @@ class KeptLog {
   // The rest may wait for the disk. This deletes one file if a bound is exceeded, and says so.
   bool TrimStep() { return ReleaseOne(0); }
   // Deletes files until the bounds would hold after `bytes` more are written to this log's disk.
-  // Bytes that would not fit even then cost no peer its log.
-  void MakeRoom(uint64_t bytes);
+  // Bytes that SnapshotWriter::CheckRoomForAll would refuse even then, with these `reserves`, cost
+  // no peer its log.
+  void MakeRoom(uint64_t bytes, uint64_t reserves = 1);
   // Deletes all files, and leaves the budget. Required with a shared one. The storage must not be
   // written any more.
   void Close();

@@ -1,5 +1,7 @@
 #include "raft/runtime/snapshots/lagging_peers.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 
 namespace blixard::raft {
@@ -33,9 +35,24 @@ bool LaggingPeers::Feed(const Message& snapshot) {
     peer.feed.emplace(parts_, snapshot, status->match, peer.floor);
     return true;
   }
+  LOG_IF(WARNING,
+         failed_at >= peer.floor && status->match < history_->first() && !snapshot.wants_snapshot)
+      << "replica " << snapshot.to << " of cluster " << snapshot.cluster
+      << " needs a snapshot: the log after index " << status->match << " is not kept";
   peer.floor = snapshot.log.index;
   peer.announcement = snapshot;
+  peer.has_started = false;
   return false;
+}
+
+void LaggingPeers::OnStarted(const SnapshotEvent& event) {
+  const auto found = peers_.find(event.message.to);
+  if (found == peers_.end()) return;
+  Peer& peer = found->second;
+  if (!peer.announcement.has_value() || peer.announcement->context != event.message.context) return;
+  peer.floor = event.meta.last.index;
+  peer.has_started = true;
+  KeepLog();
 }
 
 // After a report, the core would ask for the next snapshot as soon as the log has passed this one,
@@ -147,6 +164,9 @@ void LaggingPeers::KeepLog() {
 LogIndex LaggingPeers::FindNeeded(const PeerStatus& status) const {
   const auto peer = peers_.find(status.id);
   if (peer == peers_.end() && !parts_.config.prefers_log) return LogIndex{UINT64_MAX};
+  // A transfer that waits will send one of the two snapshots that the replica has by then.
+  if (peer != peers_.end() && peer->second.announcement && !peer->second.has_started)
+    return std::max(peer->second.floor, compacted_);
   const LogIndex needed =
       std::max(status.match, peer == peers_.end() ? LogIndex{0} : peer->second.floor);
   // A new leader does not know where an absent peer's log ends.

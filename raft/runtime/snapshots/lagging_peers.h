@@ -33,6 +33,7 @@ class LaggingPeers {
 
   // Returns whether a feed takes the place of the core's `snapshot`.
   bool Feed(const Message& snapshot);
+  void OnStarted(const SnapshotEvent& event);
   // The peer has stored the snapshot. Returns whether to report that to the core.
   bool OnDelivered(ReplicaId id);
   void OnReply(const Message& reply);  // to an append, after the core has taken it
@@ -54,6 +55,7 @@ class LaggingPeers {
     std::optional<LogIndex> failed_at;  // its match when a feed failed: it needs a snapshot
     // The core's message, until the peer has acknowledged that snapshot.
     std::optional<Message> announcement;
+    bool has_started = false;  // that transfer, which may first wait for a slot or a copy
     uint64_t transfer_ticks = 0;
     uint64_t patience_ticks = 0;  // above 0 once the snapshot is delivered
     std::optional<LogFeed> feed;

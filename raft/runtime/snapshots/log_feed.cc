@@ -68,8 +68,9 @@ void LogFeed::OnSent(const SnapshotEvent& event) {
   if (event.status.ok()) return;
   waits_for_tick_ = absl::IsResourceExhausted(event.status) || IsDescriptorShortage(event.status);
   if (waits_for_tick_) return;
-  LOG(WARNING) << "replica " << ask_.to << " of cluster " << ask_.cluster
-               << " needs a snapshot: " << event.status.message();
+  LOG_IF(WARNING, !absl::IsNotFound(event.status))
+      << "cannot feed replica " << ask_.to << " of cluster " << ask_.cluster
+      << " from the log on disk: " << event.status.message();
   state_ = State::kFailed;
 }
 

@@ -81,6 +81,11 @@ bool SnapshotExchange::Start(Sending& sending, const EntryId& last, SnapshotEven
   sending.sender = std::make_unique<SnapshotSender>(
       transfer, SnapshotRoute{.cluster = options_.cluster, .from = options_.self, .to = peer},
       MakeTransferId(sending.message, ++transfers_), *std::move(reader));
+  if (options_.kept_log != nullptr && options_.kept_log->history() != nullptr) {
+    events.push_back({.kind = SnapshotEvent::Kind::kStarted,
+                      .meta = sending.sender->meta(),
+                      .message = sending.message});
+  }
   return true;
 }
 
@@ -159,6 +164,9 @@ void SnapshotExchange::OnChunk(const SnapshotChunk& chunk) {
     options_.kept_log->MakeRoom(chunk.stream_bytes - std::min(chunk.offset, chunk.stream_bytes));
   if (!is_blank_ || !IsForReplicaWithData(chunk.transfer)) return receiver_.OnChunk(chunk);
   if (chunk.route.cluster != options_.cluster || chunk.route.to != options_.self) return;
+  LOG_IF(WARNING, chunk.offset == 0)
+      << "replica " << options_.self << " of cluster " << options_.cluster
+      << " refuses a snapshot that was meant for it before it lost its data";
   SendAck({.route = {.cluster = options_.cluster, .from = options_.self, .to = chunk.route.from},
            .transfer = chunk.transfer,
            .kind = SnapshotAckKind::kRefused});

@@ -72,7 +72,8 @@ class SnapshotSaver::Sink : public SnapshotSink {
     constexpr uint64_t kReserves = 4;  // a writer's reserve is half of the log's
     const uint64_t total = std::max(copy_bytes_.value_or(0), bytes_);
     if (saver_.kept_log_ != nullptr)
-      saver_.kept_log_->MakeRoom(total - bytes_ + writer_->pending_bytes());
+      saver_.kept_log_->MakeRoom(total - bytes_ + writer_->pending_bytes(),
+                                 copy_bytes_.has_value() ? kReserves : 1);
     return copy_bytes_.has_value() ? writer_->CheckRoomForAll(total, kReserves) : absl::OkStatus();
   }
 

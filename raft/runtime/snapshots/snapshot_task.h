@@ -47,6 +47,7 @@ struct SnapshotEvent {
   enum class Kind : uint8_t {
     kWritten,     // `meta` is durable, or a newer one was
     kNotWritten,  // or not received. Why: `status`; what the store's status() says is final
+    kStarted,     // the transfer of `message` sends `meta`, which may be newer; only with a history
     kDelivered,   // to `peer`, or not: `status`
     kReceived,    // what `message` stands for is durable here: step it
     kOpened,      // `opened` is the snapshot that `message` announces

@@ -111,6 +111,24 @@ TEST_F(DatabaseCopyTest, OneMembersRefusalDoesNotDelayAnother) {
   EXPECT_EQ(leader_.database.frozen, 2);
 }
 
+TEST_F(DatabaseCopyTest, MemberThatWasWipedDuringItsCopyDoesNotWait) {
+  group_.Change({.type = MemberChangeType::kAddLearner, .id = ReplicaId{3}});
+  group_.Write(60);
+  leader_.holds_saves = true;
+  group_.Start(3);
+  group_.Tick(kAttemptTicks);
+  group_.RestartOn(3, {});
+  group_.machine(3).database.rows = {};
+  group_.loses = [](const Message& message) { return message.from == ReplicaId{3}; };
+  leader_.holds_saves = false;
+  group_.Tick(2);
+  ASSERT_THAT(Error(), ::testing::HasSubstr("refused")) << "that copy was for a member with data";
+  group_.Write(20);
+  group_.loses = nullptr;
+  group_.Tick(kAttemptTicks);
+  EXPECT_EQ(group_.CountSnapshots(3), 1U);
+}
+
 TEST_F(DatabaseCopyTest, KeptLogYieldsToACopyOnlyIfThatThenFits) {
   group_.config.prefers_log = true;
   group_.Kill(1);
@@ -119,7 +137,7 @@ TEST_F(DatabaseCopyTest, KeptLogYieldsToACopyOnlyIfThatThenFits) {
   group_.Write(200);  // kept for replica 3
   const uint64_t kept = group_.Status(1).kept_log_bytes;
   ASSERT_GT(kept, 4 * SteppedGroup::kReserveBytes);
-  LeaveFree(1, kCopyBytes / 2);
+  LeaveFree(1, kCopyBytes - kept + SteppedGroup::kReserveBytes);  // only the reserve is missing
   group_.Start(4);
   group_.Change({.type = MemberChangeType::kAddLearner, .id = ReplicaId{4}});
   ASSERT_TRUE(group_.TickUntil([&] { return !group_.Status(1).snapshot_errors.empty(); }));

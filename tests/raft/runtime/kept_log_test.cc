@@ -145,7 +145,7 @@ TEST_F(KeptLogTest, OneGroupsLogYieldsToAnotherGroupsCopy) {
   KeptLog copier(small_, std::nullopt, &budget);
   free_gib_ = 22;
   Trim(large);
-  copier.MakeRoom(43 * kGibibyte);
+  copier.MakeRoom(41 * kGibibyte, /*reserves=*/4);
   EXPECT_EQ(large_.files, 20U) << "that copy would not fit anyway";
   copier.MakeRoom(30 * kGibibyte);
   EXPECT_EQ(large_.files, 5U);

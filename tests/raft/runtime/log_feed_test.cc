@@ -407,6 +407,24 @@ TEST_F(LogFeedTest, FeedWaitsForATransferSlot) {
   EXPECT_TRUE(others.emplace_back(slots_, kLagging, nullptr).is_granted());
 }
 
+TEST_F(LogFeedTest, LogIsKeptFromTheSnapshotThatIsSentAfterAWaitForASlot) {
+  group_.slots = &slots_;
+  group_.config.max_catch_up_bytes = 20 * SteppedGroup::kSegmentBytes;
+  std::list<TransferSlots::Ticket> others;
+  while (others.size() < TransferSlots::kPerPeer) others.emplace_back(slots_, kLagging, nullptr);
+  MissMuch();
+  group_.machine(3).holds_frames = true;
+  group_.Start(3);
+  group_.Tick(10);
+  group_.Write(3 * kMuch);
+  EXPECT_LE(KeptBytes(), SteppedGroup::kSegmentBytes) << "a transfer that waits keeps no log";
+  others.clear();
+  group_.Tick();
+  group_.Write(kMuch);
+  group_.machine(3).holds_frames = false;
+  ExpectCatchUp(1);
+}
+
 TEST_F(LogFeedTest, FeedThatMakesNoProgressSharesItsSlot) {
   group_.slots = &slots_;
   for (const bool answers : {true, false}) {
