@@ -197,6 +197,18 @@ TEST_F(HotValuesTest, ValuesThatExpiredAndWereLoadedAgainOutliveAScan) {
   EXPECT_EQ(Read(0, kHot), 0U);
 }
 
+// All keys are absent at once here, so their hashes compete for places. A rare one may find none.
+TEST_F(HotValuesTest, ValuesThatExpiredTogetherAndWereLoadedAgainOutliveAScan) {
+  for (int round = 0; round < 3; ++round) {
+    Scan();
+    now_ns_ += 10;
+    cache_.RemoveExpired();
+    EXPECT_EQ(Read(0, kHot), kHot);
+    Scan();
+    EXPECT_LE(Read(0, kHot), kHot / 20) << "round " << round;
+  }
+}
+
 TEST_F(HotValuesTest, AnUpdateDoesNotProtectAColdValue) {
   for (int i = 0; i < 3; ++i) cache_.Put(kHot, 1);
   Scan();
