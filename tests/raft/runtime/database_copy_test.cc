@@ -117,8 +117,8 @@ TEST_F(DatabaseCopyTest, MemberThatWasWipedDuringItsCopyDoesNotWait) {
   leader_.holds_saves = true;
   group_.Start(3);
   group_.Tick(kAttemptTicks);
-  group_.RestartOn(3, {});
   group_.machine(3).database.rows = {};
+  group_.RestartOn(3, {});
   group_.loses = [](const Message& message) { return message.from == ReplicaId{3}; };
   leader_.holds_saves = false;
   group_.Tick(2);
