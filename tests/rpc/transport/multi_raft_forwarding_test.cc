@@ -103,7 +103,7 @@ class MultiRaftForwardingTest : public ::testing::TestWithParam<MultiRaftOptions
     return std::string(raft::DecodeSessionOutcome(*bytes).value().outcome);
   }
 
-  raft::VolatileDirectory directory_;
+  VolatileDirectory directory_;
   std::array<Host, 3> hosts_;
   raft::ClientId client_{};
 };
