@@ -46,12 +46,16 @@ void AddAndAwait(Process& leader, Process& member) {
   AwaitCatchUp(leader, member);
 }
 
-// The writes replace the copy by checkpoints, which the next measurement expects.
+// The writes replace the copy by checkpoints. Otherwise the next leader would start with a long
+// log, whose memory would count toward its peak. A copy that is still being written delays them.
 void RemoveMember(Process& leader, std::optional<Process>& member, const Side& side,
                   size_t map_mib) {
   leader.Ask("remove 4");
   member.reset();
   std::filesystem::remove_all(MemberOf(side).directory);
+  const uint64_t removed_at = leader.AskProgress().applied;
+  Overwrite(leader, map_mib, 2 * leader.interval_mib());
+  while (leader.AskProgress().snapshot <= removed_at) Process::Pause();
   Overwrite(leader, map_mib, kSettleMib);
 }
 
