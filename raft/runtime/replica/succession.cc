@@ -268,7 +268,11 @@ absl::Status Succession::TransferAsRequested() {
     return !node_.IsReplicatingVoter(voter.id) ||
            std::ranges::find(status.peers, voter.id, &PeerStatus::id)->match < recent_commits_[0];
   });
-  const ReplicaId fittest = ChooseSuccessor(TransferReason::kStopping, Describe(), answers_);
+  ReplicaId fittest = ChooseSuccessor(TransferReason::kStopping, Describe(), answers_);
+  // A voter of any priority, such as a tie-breaker, is better than one that says it cannot lead.
+  const auto fallback = std::ranges::find(answers_, *longest, &Fitness::id);
+  if (fittest == kNoReplica && fallback != answers_.end() && !fallback->can_lead)
+    fittest = ChooseSuccessor(TransferReason::kNoSpace, Describe(), answers_);
   return TransferTo(fittest != kNoReplica ? fittest : *longest);
 }
 
