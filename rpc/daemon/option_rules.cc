@@ -244,7 +244,8 @@ raft::ReplicaConfig RaftConfigOf(const Options& options) {
       .async_tasks = true,
       .stall_timeout = absl::Seconds(options.stall_timeout_s),
       .slow_disk_timeout =
-          options.slow_disk_s == 0 ? absl::InfiniteDuration() : absl::Seconds(options.slow_disk_s)};
+          options.slow_disk_s == 0 ? absl::InfiniteDuration() : absl::Seconds(options.slow_disk_s),
+      .tie_breaker = options.tie_breaker};
   config.max_append_bytes = std::max(config.max_append_bytes, config.max_batch_bytes);
   if (options.join) return config;  // it waits for a leader
   for (const auto& [id, address] : options.peers) config.voters.push_back(id);
@@ -272,7 +273,8 @@ NodeCommand FenceOf(const Options& options) {
 
 NodeCommand MaintenanceOf(const Options& options) {
   NodeCommand command = {.program = options.maintenance_command,
-                         .timeout = absl::Seconds(options.maintenance_timeout_s)};
+                         .timeout = absl::Seconds(options.maintenance_timeout_s),
+                         .is_deferred = options.tie_breaker};
   if (!options.maintain) return command;
   command.callback = [callback = options.maintain](const std::string& node,
                                                    uint64_t /*incarnation*/,

@@ -114,6 +114,10 @@ void AddTuning(CLI::App& command, ServeFlags& flags) {
                    "Hold the cluster at its current feature level, so that replicas can be rolled "
                    "back to the previous version. Setting it on one replica is enough. Default: "
                    "finalize the upgrade, irreversibly, once all replicas support the new level");
+  command.add_flag("--tie-breaker", flags.service.tie_breaker,
+                   "Vote and store the state, but lead only while no other voter can, and run no "
+                   "maintenance command. For a small or remote third machine. Default: any voter "
+                   "may stay the leader");
   AddNumber(command, "--scheduler-cache-mib", flags.scheduler_cache_mib, 1, kMaxMib,
             "Memory budget of the scheduler's indexes and caches, in MiB");
   for (const NumericSetting& setting : NumericSettings()) {

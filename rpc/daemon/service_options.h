@@ -124,6 +124,9 @@ struct EmbeddedServiceOptions {
   // Denies ForgetDisks to the role tenant, which could otherwise fill storage beyond its quota.
   bool no_tenant_disk_forget = false;
 
+  // Lead only while no other voter can (docs/setup.md). A maintenance command waits meanwhile.
+  bool tie_breaker = false;
+
   // kInvalidArgument, naming the setting. Reads the TLS and token files.
   absl::Status Validate() const;
 };

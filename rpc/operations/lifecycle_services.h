@@ -29,7 +29,8 @@ class LifecycleServices {
   // `auditor` may be null. Stop the controllers after Replica::Stop.
   void StartControllers(const NodeCommands& commands, const Auditor* auditor, Watchdog& watchdog) {
     status_.emplace(parts_.planner, problems());
-    operations_.set_has_maintenance_command(commands.maintenance.is_enabled());
+    operations_.set_has_maintenance_command(commands.maintenance.is_enabled() ||
+                                            commands.maintenance.is_deferred);
     controllers_.emplace(parts_, driver_, balancer_, commands, auditor, watchdog);
   }
   void StopControllers() {

@@ -2,7 +2,6 @@
 
 #include <glog/logging.h>
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -42,7 +41,7 @@ void Maintainer::Poll() {
       is_cancelled() ? std::vector<Event>()
                      : driver_.Poll(std::chrono::steady_clock::now(),
                                     {command_.is_enabled(), is_running, list_replicas, transfer,
-                                     is_cancelled, is_unready});
+                                     is_cancelled, is_unready, command_.is_deferred});
   for (const Event& event : events) {
     if (event.kind != StoredEvent::HOLD) survey_.Restart();
     if (ProposeInternally(parts_, event.node, event.Encode()).value_or(0) == 0 ||
@@ -92,10 +91,7 @@ Maintainer::Event Maintainer::RunCommand(Event begun) {
 
 void Maintainer::TransferLeadership() {
   if (!commands_.empty()) return;  // the reboot would kill them
-  const raft::ReplicaStatus status = parts_.replica.Status();
-  const auto successor = std::ranges::find(status.node.peers, true, &raft::PeerStatus::is_voter);
-  if (successor != status.node.peers.end())
-    parts_.replica.Request({.kind = raft::ReplicaRequest::Kind::kTransfer, .to = successor->id});
+  parts_.replica.Request({.kind = raft::ReplicaRequest::Kind::kTransfer});
 }
 
 }  // namespace blixard::rpc

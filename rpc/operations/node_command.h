@@ -20,6 +20,9 @@ struct NodeCommand {
   std::function<absl::Status(const std::string& node, uint64_t incarnation,
                              const std::function<bool()>& is_cancelled)>
       callback{};
+  // Of a tie-breaker's maintenance command, which is left to the next leader: a tie-breaker hands
+  // over at any moment, and the outcome would then be unknown.
+  bool is_deferred = false;
 
   bool is_enabled() const { return !program.empty() || callback; }
 

@@ -107,6 +107,10 @@ std::optional<lifecycle::HostWait> MaintenanceDriver::AwaitReturn(
 
 std::optional<lifecycle::HostWait> MaintenanceDriver::AwaitHandOver(
     const stored::Operation& operation, const NodeView& node, const Owner& owner) {
+  if (operation.maintenance().runs_command() && owner.is_tie_breaker)
+    return lifecycle::HostWait{
+        .reason = "the leader is a tie-breaker, so the command waits until another voter can lead",
+        .is_passing = true};
   if (operation.maintenance().runs_command() && !owner.has_command)
     return lifecycle::HostWait{"the leader has no --maintenance-command"};
   if (operation.maintenance().runs_command() && owner.is_unready())

@@ -48,6 +48,7 @@ class MaintenanceDriver {
     absl::FunctionRef<void()> transfer_leadership;  // once no command of this leader is running
     absl::FunctionRef<bool()> is_cancelled;
     absl::FunctionRef<bool()> is_unready;  // as during a shutdown, which would kill a command
+    bool is_tie_breaker = false;           // leaves commands to the next leader
   };
 
   // Both must outlive the driver.
