@@ -70,8 +70,10 @@ class ClusterDirectory:
         if machine.replica_id:
             packages.append("blixard")
             self._replicas.issue(home / "replica", f"replica-{machine.replica_id}", address_name(machine.address))
-            contents |= {"authorities.pem": self._replicas.pem + self._clients.pem, "fence.toml": self._fence,
+            contents |= {"authorities.pem": self._replicas.pem + self._clients.pem,
                          "blixardd.conf": config_texts.replica_config(cluster, machine).encode()}
+        if machine.fences:
+            contents["fence.toml"] = self._fence
         if machine.is_host:
             packages.append("blixard-agent")
             self._clients.issue(home / "agent", machine.name, role_name(f"node:{machine.name}"))
@@ -85,5 +87,5 @@ class ClusterDirectory:
             write_file(home / name, Path(__file__).with_name(name).read_bytes(), mode)
         write_json(home / "machine.json", {
             "identity": f"machine {machine.name} of cluster {cluster.name} ({cluster.random_id})",
-            "address": machine.address, "packages": packages,
+            "address": machine.address, "packages": packages, "omits": [] if machine.fences else ["fence.toml"],
             "data_dir": machine.data_dir if machine.replica_id else None})

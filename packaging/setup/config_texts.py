@@ -10,6 +10,7 @@ def replica_config(cluster: Inventory, machine: Machine) -> str:
     has_outgrown_one = len(cluster.initial_peers) == 1 and cluster.last_replica_id > 1
     joins = has_outgrown_one or machine.peer not in cluster.initial_peers
     peers = [each.peer for each in cluster.replicas] if joins else cluster.initial_peers
+    role = 'fence-command = "/usr/bin/blixard-fence"' if machine.fences else "tie-breaker = true"
     return f"""\
 # Setting names are the flags of blixardd serve. blixard-setup keeps this file once you have edited it.
 id = {machine.replica_id}
@@ -20,7 +21,7 @@ tls-ca = "authorities.pem"
 tls-peer-ca = "replicas.pem"
 tls-cert = "replica.pem"
 tls-key = "replica.key"
-fence-command = "/usr/bin/blixard-fence"
+{role}
 """ + ("join = true\n" if joins else "")
 
 

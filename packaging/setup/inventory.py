@@ -18,6 +18,11 @@ class Machine:
     port: int
     replica_id: int = 0  # 0: it runs no replica
     is_host: bool = False
+    is_tie_breaker: bool = False
+
+    @property
+    def fences(self) -> bool:
+        return bool(self.replica_id) and not self.is_tie_breaker
 
     @property
     def uri_host(self) -> str:
@@ -110,11 +115,15 @@ class Inventory:
     def add_host(self, wanted: Machine) -> None:
         self._find_or_add(wanted).is_host = True
 
-    def add_replica(self, wanted: Machine) -> None:
+    def add_replica(self, wanted: Machine, *, is_tie_breaker: bool = False) -> None:
         machine = self._find_or_add(wanted)
         if not machine.replica_id:
             self.last_replica_id += 1
             machine.replica_id, machine.port = self.last_replica_id, wanted.port
+            machine.is_tie_breaker = is_tie_breaker
+        require(machine.is_tie_breaker == is_tie_breaker,
+                f"the replica on {machine.name} is {'a' if machine.is_tie_breaker else 'no'} tie-breaker; "
+                f"to replace it, add --remove {machine.name}")
         require(machine.port == wanted.port, f"the replica on {machine.name} already has the port {machine.port}")
         require(self.endpoints.count(machine.endpoint) == 1, f"two replicas have the address {machine.endpoint}")
 

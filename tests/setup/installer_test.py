@@ -54,6 +54,12 @@ class InstallerTest(WorkstationTest):
                          {"replica.key": (0, 901, 0o640), "agent.key": (0, 902, 0o640), "fence.toml": (901, 901, 0o600),
                           **dict.fromkeys(["serverkey.pem", "clientkey.pem", "installed.json"], (0, 0, 0o600))})
 
+    def test_a_tie_breaker_gets_no_power_devices(self) -> None:
+        self.generate("--tie-breaker d=127.0.0.4")
+        self.install(source="prod/machines/d")
+        self.assertIn("tie-breaker = true", (self.etc / "blixard/blixardd.conf").read_text())
+        self.assertEqual((self.etc / "blixard/fence.toml").read_bytes(), SHIPPED)
+
     def test_an_update_keeps_edited_files(self) -> None:
         self.install()
         for name in "agent.conf", "fence.toml":

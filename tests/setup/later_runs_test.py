@@ -2,7 +2,7 @@
 import re
 import tomllib
 
-from workstation import WorkstationTest, append
+from workstation import WorkstationTest, append, snapshot
 
 DEVICE = 'levels = [[{agent = "fence_dummy"}]]\n'
 
@@ -72,6 +72,28 @@ class LaterRunsTest(WorkstationTest):
         self.assertIn("IP address in the probe of b in", self.steps()[0])
         fence.write_text(fence.read_text().replace("localhost", "127.0.0.2"))
         self.assertNotIn("IP address", self.generate())
+
+    def test_a_tie_breaker_never_fences(self) -> None:
+        first = self.steps("--machine a=127.0.0.1 b=127.0.0.2 --tie-breaker c=127.0.0.3")
+        for steps in first, self.steps(), self.steps("--tie-breaker c=127.0.0.3"):
+            self.assertRegex(steps[-1], "^for m in a b; .* --check a b;")
+            self.assertEqual(self.config("c")["peer"], self.config("a")["peer"])
+            self.assertTrue(self.config("c")["tie-breaker"])
+            self.assertNotIn("fence-command", self.config("c"))
+            self.assertNotIn("tie-breaker", self.config("a"))
+            self.assertEqual(sorted(path.parent.name for path in self.machines.glob("*/fence.toml")), ["a", "b"])
+        self.assertIn("c (127.0.0.3): replica 3, tie-breaker", self.generate())
+
+    def test_only_a_new_replica_becomes_a_tie_breaker_and_not_the_last_that_fences(self) -> None:
+        self.generate("--machine a=127.0.0.1 --tie-breaker c=127.0.0.3")
+        before = snapshot(self.prod)
+        for flags, message in (("--tie-breaker a=127.0.0.1", "is no tie-breaker; to replace it, add --remove a"),
+                               ("--replica c=127.0.0.3", "is a tie-breaker; to replace it, add --remove c"),
+                               ("--remove a", "all replicas would be tie-breakers")):
+            self.assertIn(message, self.generate(flags, code=1))
+            self.assertEqual(snapshot(self.prod), before)
+        self.generate("--remove c --replica c=127.0.0.3")
+        self.assertIn("fence-command", self.config("c"))
 
     def test_a_renewal_keeps_the_alternative_names(self) -> None:
         self.generate("--machine a=127.0.0.1")

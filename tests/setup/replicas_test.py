@@ -40,6 +40,14 @@ class ReplicasTest(WorkstationTest):
             if step.startswith("blixardctl "):
                 self.await_success(step.removeprefix("blixardctl "))
 
+    def test_a_tie_breaker_passes_the_leadership_on(self) -> None:
+        self.generate(f"--replica a={self.reserve()} b={self.reserve()} --tie-breaker c={self.reserve()}")
+        for name in "abc":
+            self.start(name)
+        self.ctl("context use prod")
+        self.await_success("cluster transfer 3")
+        eventually(lambda: re.search("replica [12] is the leader", self.attempt(CTL, "cluster", "health").stdout))
+
     def test_a_cluster_forms_takes_its_manifest_and_grows(self) -> None:
         names = ["a", "null", "1.10"]  # YAML must take them as text
         self.generate("--machine " + " ".join(f"{name}={self.reserve()}" for name in names))
