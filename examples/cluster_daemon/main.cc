@@ -26,8 +26,8 @@ constexpr const char* kUsage = R"(Usage: cluster_daemon ID DIRECTORY ADDRESS... 
 Runs replica ID, counted from 1, of the replicas at the addresses, until its input ends.
   cluster_daemon 1 data/1 127.0.0.1:7001 127.0.0.1:7002 127.0.0.1:7003
 The address - skips an ID. With --join, the replica waits to replace a member.
-Requests to the leader: replace OLD_ID ID ADDRESS, and those in cluster.h
-Requests to any replica: list [TENANT], leader, allocations
+Requests to any replica: list [TENANT], leader, allocations, and those in cluster.h
+Requests to the leader: replace OLD_ID ID ADDRESS
 Exit codes: 1 if the replica fails, 2 for bad arguments.
 )";
 
@@ -60,6 +60,7 @@ class Proposer final : public raft::ProposalListener {
     const std::lock_guard lock(mutex_);
     response_ = proposal.outcome;
     if (end != raft::ProposalEnd::kCommitted) response_ = "retry: the leader has changed";
+    if (!proposal.reason.ok()) response_ = Refusal(proposal.reason);
     is_done_ = true;
     done_.notify_one();
   }
@@ -81,7 +82,7 @@ void FillPools() {
     proposal->outcome.reserve(512);
   }
   for (auto& message : messages) (message = raft::AcquireMessage())->entries.reserve(16);
-  for (const size_t bytes : {128, 256}) {  // of a removal and of a placement
+  for (const size_t bytes : {64, 128, 256}) {  // a forwarded request, a removal and a placement
     for (auto& entry : entries) entry = memory::BufferPool::Default().Acquire(bytes).value();
   }
 }
@@ -145,6 +146,7 @@ int main(int argc, char** argv) {
   for (int i = 3; i < argc - options.join; ++i) {
     if (argv[i] != std::string("-")) options.peers[static_cast<raft::ReplicaId>(i - 2)] = argv[i];
   }
+  options.config.forwards_proposals = true;
   options.config.snapshot_entries = kSnapshotEntries;
   options.config.max_retained_bytes = kRetainedBytes;
   options.on_failure = [](const absl::Status& failure) {

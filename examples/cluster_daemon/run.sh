@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Usage: run.sh COMMAND...   e.g. run.sh build/cluster_daemon, or run.sh bazel-bin/cluster_daemon
-# Starts three replicas on loopback, places VMs, kills the leader, replaces a member, checks that all replicas have what
-# was acknowledged, and counts allocations. Exits with 1 if a check fails, and with 2 without a command.
+# Starts three replicas on loopback, places VMs through a follower, kills the leader, replaces a member, checks that all
+# replicas have what was acknowledged, and counts allocations. Exits with 1 if a check fails, and 2 without a command.
 set -euo pipefail
 if [ $# -eq 0 ] || [ "$1" = --help ]; then
   sed -n '2,4s/^# //p' "$0"
@@ -10,7 +10,7 @@ fi
 daemon=("$@")
 work=$(mktemp -d)
 host=127.$((($$ >> 16) + 1)).$((($$ >> 8) % 256)).$(($$ % 256)) # of this run alone
-pids=() to=() from=() leader=1 addresses=("$host":2700{1,2,3})
+pids=() to=() from=() via=1 addresses=("$host":2700{1,2,3})
 trap 'kill -9 "${pids[@]}" 2>/dev/null || true; rm -rf "$work"' EXIT
 trap '' PIPE
 
@@ -37,19 +37,33 @@ ask() {
   echo "$2" >&"${to[$1]}" && read -r -t 60 -u "${from[$1]}" response || fail "replica $1 does not respond to: $2"
 }
 
-# propose REQUEST: retries at each replica in turn, until the leader has responded.
+# propose REQUEST: retries at each replica in turn, starting with $via, until one has an outcome.
 propose() {
   local deadline=$((SECONDS + 60))
   while ((SECONDS < deadline)); do
-    if [ -n "${pids[leader]:-}" ]; then
-      ask "$leader" "$1"
+    if [ -n "${pids[via]:-}" ]; then
+      ask "$via" "$1"
       [[ $response != error:* ]] || fail "$1: $response"
       [[ $response == retry:* ]] || return 0
       sleep 0.05
     fi
-    leader=$((leader % 4 + 1))
+    via=$((via % 4 + 1))
   done
-  fail "no leader took: $1"
+  fail "no replica took: $1"
+}
+
+# find_leader: sets $leader, and $via to a follower that knows it.
+find_leader() {
+  local deadline=$((SECONDS + 60))
+  while ((SECONDS < deadline)); do
+    for via in "${!pids[@]}"; do
+      ask "$via" leader
+      leader=$response
+      [[ $leader == "$via" || -z ${pids[leader]:-} ]] || return 0
+    done
+    sleep 0.05
+  done
+  fail "no leader was elected"
 }
 
 # place FIRST LAST: places these VMs, and notes the responses.
@@ -58,7 +72,7 @@ place() {
     propose "place web-$vm tenant-$((vm % 3)) $((1 << vm % 4)) $((2 << vm % 5))"
     echo "$response" >>"$work/acknowledged"
   done
-  echo "placed VMs $1 to $2 through replica $leader; the last is: $response"
+  echo "placed VMs $1 to $2 through replica $via; the last is: $response"
 }
 
 # compare ID: the replica has exactly the VMs that were acknowledged.
@@ -88,8 +102,10 @@ churn() {
 
 for id in 1 2 3; do start $id; done
 for node in {1..30}; do propose "node node-$node 48 192"; done
+find_leader
 place 1 100
 
+find_leader
 killed=$leader
 kill -9 "${pids[killed]}"
 unset "pids[killed]"
@@ -100,6 +116,8 @@ echo "restarted replica $killed"
 
 addresses+=("$host:27004")
 start 4 --join
+find_leader
+via=$leader # membership changes are not forwarded
 propose "replace 1 4 ${addresses[3]}"
 kill -9 "${pids[1]}"
 unset "pids[1]"
@@ -108,6 +126,7 @@ for id in "${!pids[@]}"; do compare "$id"; done
 
 # The log grows until its first snapshot. After that, only snapshots, new log files, elections and new peaks of the
 # pools and queues allocate, so a round is repeated if one of those falls into it.
+find_leader
 churn 1000
 echo "warm-up: $allocations allocations in 1000 placements and removals, on all threads of all replicas"
 if [[ $response == 'not counted'* ]]; then

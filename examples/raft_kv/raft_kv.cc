@@ -95,6 +95,7 @@ class KeyValueReplica final : public KeyValue::Service, raft::LeadershipListener
     for (uint64_t each = 1; each <= voters; ++each) config.voters.push_back(raft::ReplicaId{each});
     config.snapshot_entries = 200;  // so few that one sees snapshots soon
     config.max_retained_bytes = 1;
+    config.forwards_proposals = true;  // so every replica takes writes
     auto started = raft::ReplicaOnDisk::Start(
         config, {.directory = absl::StrCat(flags.directory, "-", id)},
         {.transport = transport, .state_machine = map_, .leadership = this},
@@ -161,8 +162,7 @@ absl::Status ServeOne(const Flags& flags) {
       {.cluster = raft::ClusterId{1}, .self = raft::ReplicaId{flags.id}, .addresses = addresses});
   if (!network.ok()) return network.status();
   KeyValueReplica replica;
-  absl::Status status =
-      replica.Start(flags, flags.id, addresses.size(), **network, flags.clients.front());
+  auto status = replica.Start(flags, flags.id, addresses.size(), **network, flags.clients.front());
   if (!status.ok()) return status;
   (*network)->Serve(replica.replica());
   while (!rpc::AwaitTermination(absl::Hours(1))) continue;

@@ -130,6 +130,12 @@ expect 0 "linearizable" "$check_history" local.jsonl
 stop_group
 
 start_group serve_all
+# A client that knows only a follower can write.
+follower=127.0.0.1:$((port + 3 + $(who_leads) % 3 + 1))
+expect 0 " ok" short_load --replicas "$follower" --seconds 1 --history follower.jsonl
+expect 0 "linearizable" "$check_history" follower.jsonl
+grep -q '"op":"write".*"status":"ok"' follower.jsonl || fail "want a write at a follower that was ok"
+
 # The load must outlast the failover. On a busy machine, that takes another round with a longer load.
 for seconds in 8 24 72; do
   rm -f history.jsonl
