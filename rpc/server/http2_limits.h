@@ -8,8 +8,10 @@
 
 namespace blixard::rpc {
 
-// The flow-control window of a stream between replicas: one full batch of Raft messages.
-inline constexpr int32_t kPeerStreamWindowBytes = 1 << 20;
+// The flow-control window of a stream of Raft messages, which all groups of a process share. It
+// reopens in halves, so at least 4 MiB pass per round trip. The largest message and a full window
+// fit into the guarantee of kPeerMemoryLimits.
+inline constexpr int32_t kPeerStreamWindowBytes = 8 << 20;
 
 // Creates a server session with these limits and queues its SETTINGS. The caller deletes it.
 nghttp2_session* NewServerSession(const nghttp2_session_callbacks* callbacks, void* user_data);

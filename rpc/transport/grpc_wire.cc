@@ -16,7 +16,6 @@
 #include "rpc/net/http2_allocator.h"
 #include "rpc/net/http2_header.h"
 #include "rpc/proto/peer.pb.h"
-#include "rpc/server/http2_limits.h"
 #include "rpc/transport/introduction.h"
 
 namespace blixard::rpc {
@@ -26,6 +25,8 @@ namespace {
 // window (64 KiB) and frame size (16 KiB) are ample.
 constexpr size_t kMaxHeaderBytes = 8 << 10;  // gRPC's default
 constexpr size_t kMaxResponseBytes = 4 << 10;
+// The flow-control window for the results of forwarded calls, which no memory budget covers.
+constexpr int32_t kResultWindowBytes = 1 << 20;
 // Only a new handshake shows that the peer has renewed its certificate. The expiry of the old one
 // breaks the connection, so the calls on it get this long to finish.
 constexpr absl::Duration kReplaceBeforeExpiry = absl::Minutes(1);
@@ -250,8 +251,7 @@ void GrpcWire::TakeData(absl::string_view bytes) {
   TakeHello(bytes);
   if (!was_greeted_ || responses == nullptr) return;
   for (const int32_t stream : {0, stream_}) {
-    nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, stream,
-                                          kPeerStreamWindowBytes);
+    nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, stream, kResultWindowBytes);
   }
   responses->OnHello();
 }
