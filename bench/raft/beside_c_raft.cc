@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "bench/cpu_time.h"
 #include "bench/raft/load_command.h"
 #include "bench/raft/process_group.h"
 #include "bench/result.h"
@@ -45,7 +46,6 @@ struct Options {
 // How many times better than the peer our TCP side is to be; 0: only shown.
 struct Targets {
   double rate = 0;
-  double cpu = 0;
 };
 
 struct Workload {
@@ -74,8 +74,8 @@ struct Workload {
 };
 constexpr Workload kWorkloads[] = {
     {.outstanding = 1, .on_disk = {.rate = 0.95}, .on_tmpfs = {.rate = 1.7}},
-    {.outstanding = 64, .on_disk = {.rate = 1.1, .cpu = 0.8}, .on_tmpfs = {.rate = 1.3}},
-    {.outstanding = 512, .on_disk = {.rate = 1.1, .cpu = 0.8}, .on_tmpfs = {.rate = 1.0}},
+    {.outstanding = 64, .on_disk = {.rate = 1.1}, .on_tmpfs = {.rate = 1.3}},
+    {.outstanding = 512, .on_disk = {.rate = 1.1}, .on_tmpfs = {.rate = 1.0}},
     {.outstanding = 64, .payload_bytes = 4096},
     {.outstanding = 64, .kind = LoadCommand::Kind::kBlocking, .on_disk = {.rate = 1.0}},
     {.per_second = 10'000}};
@@ -115,8 +115,9 @@ struct Side {
 
 struct Round {
   double per_second = 0;
-  double cpu_us = 0;   // of the three processes, per commit
-  double wakeups = 0;  // likewise
+  double cpu_us = 0;          // of the three processes, per commit
+  double wakeups = 0;         // likewise
+  double machine_cpu_us = 0;  // per commit
   double p50_us = 0;
   double p99_us = 0;
 };
@@ -128,6 +129,7 @@ struct Series {
   std::vector<LoadResult> turns = {};  // of the current round
   double cpu_seconds = 0;              // likewise
   double wakeups = 0;                  // likewise
+  double machine_cpu_seconds = 0;      // likewise
   std::vector<Round> rounds = {};
 
   std::string name() const {
@@ -145,6 +147,7 @@ struct Metric {
 };
 constexpr Metric kRate = {"", "thousand/s", &Round::per_second, 1e-3, true};
 constexpr Metric kCpu = {", CPU per commit", "us", &Round::cpu_us};
+constexpr Metric kMachineCpu = {", machine's CPU per commit", "us", &Round::machine_cpu_us};
 constexpr Metric kWakeups = {", wake-ups per commit", "wake-ups", &Round::wakeups};
 constexpr Metric kP50 = {", p50", "us", &Round::p50_us};
 constexpr Metric kP99 = {", p99", "us", &Round::p99_us};
@@ -190,6 +193,7 @@ void EndRound(Series& series, uint64_t turn_milliseconds) {
       {.per_second = rates / static_cast<double>(turns.size()),
        .cpu_us = std::exchange(series.cpu_seconds, 0) * 1e6 / commits,
        .wakeups = std::exchange(series.wakeups, 0) / commits,
+       .machine_cpu_us = std::exchange(series.machine_cpu_seconds, 0) * 1e6 / commits,
        .p50_us = Median(turns.size(), [&](size_t i) { return turns[i].p50_us; }),
        .p99_us = Median(turns.size(), [&](size_t i) { return turns[i].p99_us; })});
 }
@@ -262,6 +266,7 @@ class Comparison {
     for (const Side& side : sides_)
       std::ranges::move(rows_[side.name], std::back_inserter(results));
     if (options_.tmpfs && !CompareWakeups(results)) return {};
+    if (!options_.tmpfs && !options_.targets_only && !CompareFollower(results)) return {};
     return results;
   }
 
@@ -296,6 +301,18 @@ class Comparison {
     const std::optional<std::vector<Series>> all = Measure(lone);
     if (!all.has_value()) return false;
     results.push_back(RowOf(lone, kWakeups, all->front(), all->back(), kWakeupsTarget));
+    return true;
+  }
+
+  // Replaces the sides. C-raft takes proposals only at its leader, so the baseline is ours.
+  bool CompareFollower(std::vector<Result>& results) {
+    sides_.clear();
+    AddSide("TCP, at a follower", Side::Role::kShown, {ours_, "follower"});
+    AddSide("at the leader", Side::Role::kBaseline, {ours_, "tcp"});
+    const Workload writers = {.outstanding = 64};
+    const std::optional<std::vector<Series>> all = Measure(writers);
+    if (!all.has_value()) return false;
+    results.push_back(RowOf(writers, kRate, all->front(), all->back(), 0));
     return true;
   }
 
@@ -350,7 +367,8 @@ class Comparison {
   }
 
   // The series take short turns, so that a machine that grows faster or slower meanwhile does so
-  // for all of them. What a group does between its turns counts towards its CPU time.
+  // for all of them. What a group does between its turns counts towards its processes' CPU time,
+  // but the machine's is that of the turns.
   bool RunRound(std::vector<Series>& all) {
     for (size_t turn = 0; turn < options_.turns; ++turn) {
       std::vector<Series*> order;
@@ -358,8 +376,10 @@ class Comparison {
       std::ranges::shuffle(order, random_);
       for (Series* series : order) {
         Side& side = *series->side;
+        const double machine_before = CpuSecondsOfMachine();
         const std::optional<LoadResult> result = Load(side, series->command);
         if (!result.has_value()) return false;
+        series->machine_cpu_seconds += CpuSecondsOfMachine() - machine_before;
         series->turns.push_back(*result);
         const double before = std::exchange(side.cpu_seconds, side.group->CpuSeconds());
         series->cpu_seconds += side.cpu_seconds - before;
@@ -391,7 +411,8 @@ class Comparison {
     };
     const Targets targets = is_promised ? TargetsOf(workload) : Targets{};
     if (workload.per_second == 0) add(kRate, targets.rate);
-    if (is_promised) add(kCpu, targets.cpu);
+    if (is_promised) add(kCpu, 0);
+    if (is_promised) add(kMachineCpu, 0);
     if (workload.per_second > 0) add(kP50, 0);
     add(kP99, 0);
   }

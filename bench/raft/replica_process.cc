@@ -1,5 +1,6 @@
 // One RaftServer with default options as a process, for measuring. Proposals are issued inside the
-// leading process. Commands on standard input: load_command.h.
+// leading process. With the transport "follower", it forwards proposals over TCP, and they are
+// issued inside a follower instead. Commands on standard input: load_command.h.
 #include <glog/logging.h>
 
 #include <chrono>
@@ -29,7 +30,8 @@ absl::StatusOr<std::unique_ptr<rpc::RaftServer>> Start(const std::string& transp
                                                        raft::StateMachine& state_machine) {
   if (transport == "grpc")
     return rpc::RaftServer::Start<rpc::GrpcTransport>(options, state_machine);
-  if (transport == "tcp") return rpc::RaftServer::Start(options, state_machine);
+  if (transport == "tcp" || options.config.forwards_proposals)
+    return rpc::RaftServer::Start(options, state_machine);
   uint64_t spin_microseconds = 0;
   if (std::sscanf(transport.c_str(), "tcp:%" SCNu64, &spin_microseconds) != 1)
     return absl::InvalidArgumentError("unknown transport " + transport);
@@ -51,8 +53,10 @@ int Run(const std::string& transport, const rpc::RaftServerOptions& options) {
     const std::optional<LoadCommand> command = ParseLoadCommand(line);
     CHECK(command.has_value() && command->kind != LoadCommand::Kind::kPrepacked)
         << "not a command: " << line;
-    const bool leads = replica.leader() == options.id;
-    std::cout << (leads ? load.Run(*command).value_or(kNotLeading) : kNotLeading) << std::endl;
+    const raft::ReplicaId leader = replica.leader();
+    const bool follows = leader != raft::kNoReplica && leader != options.id;
+    const bool takes_load = options.config.forwards_proposals ? follows : leader == options.id;
+    std::cout << (takes_load ? load.Run(*command).value_or(kNotLeading) : kNotLeading) << std::endl;
   }
   replica.Stop();
   return 0;
@@ -66,11 +70,13 @@ int main(int argc, char** argv) {
   google::InitGoogleLogging(argv[0]);
   FLAGS_logtostderr = true;
   if (argc < 5) {
-    std::cerr << "usage: replica_process grpc|tcp|tcp:SPIN_MICROSECONDS ID DIRECTORY ADDRESS...\n";
+    std::cerr << "usage: replica_process grpc|tcp|tcp:SPIN_MICROSECONDS|follower ID DIRECTORY "
+                 "ADDRESS...\n";
     return 2;
   }
   blixard::rpc::RaftServerOptions options = {.id = ReplicaId{std::strtoull(argv[2], nullptr, 10)},
                                              .directory = argv[3]};
   for (int i = 4; i < argc; ++i) options.peers[ReplicaId{static_cast<uint64_t>(i - 3)}] = argv[i];
+  options.config.forwards_proposals = argv[1] == std::string("follower");
   return blixard::bench::Run(argv[1], options);
 }
