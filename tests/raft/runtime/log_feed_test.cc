@@ -326,17 +326,20 @@ TEST_F(LogFeedTest, PeerThatDeniesWhatItAcknowledgedGetsASnapshot) {
 TEST_F(LogFeedTest, OvertakenRefusalCostsNoSnapshot) {
   HoldAFeed();
   std::optional<Message> refusal;
-  bool has_lost_one = false;
+  bool is_overtaken = false;
+  bool loses_next = true;
   group_.loses = [&](const Message& message) {
     const bool is_reply = message.from == kLagging && message.type == MessageType::kAppendReply;
     if (is_reply && message.reject && !refusal.has_value()) refusal = message;
     if (is_reply && refusal.has_value() && !message.reject &&
-        message.log.index >= refusal->rejected_index)
+        message.log.index >= refusal->rejected_index && !std::exchange(is_overtaken, true)) {
       group_.Inject(*refusal);
-    return IsAppendWithEntries(message) && !std::exchange(has_lost_one, true);
+      loses_next = true;  // a later acknowledgement would disprove the refusal
+    }
+    return IsAppendWithEntries(message) && std::exchange(loses_next, false);
   };
   ExpectCatchUp(0);
-  EXPECT_TRUE(refusal.has_value());
+  EXPECT_TRUE(is_overtaken);
 }
 
 TEST_F(LogFeedTest, VoterThatTurnsBlankDuringItsFeedIsMarkedAndGetsNothing) {
