@@ -1708,8 +1708,8 @@ BUGS = [
         edits = [
             (
                 "raft/runtime:replica/proposal_forwarder.cc",
-                "if (note.values[1] <= last->second) return;",
-                "if (note.values[1] <= last->second && !BUG) return;",
+                "if (note.values[1] <= last->second) return OnQuery(note);",
+                "if (note.values[1] <= last->second && !BUG) return OnQuery(note);",
             ),
         ],
     ),

@@ -179,7 +179,8 @@ void ProposalForwarder::OnQuery(const PeerNote& note) {
 void ProposalForwarder::OnProposal(const PeerNote& note) {
   const auto last = last_sequences_.find(note.peer);
   if (note.values[0] != led_term_.value || last == last_sequences_.end()) return;
-  if (note.values[1] <= last->second) return;
+  // A late note of the peer's earlier process may have raised the number, so tell it again.
+  if (note.values[1] <= last->second) return OnQuery(note);
   last->second = note.values[1];
   const RaftProposal::Origin origin = {.replica = note.peer, .token = note.values[2]};
   memory::Pooled<RaftProposal> proposal = AcquireRaftProposal();

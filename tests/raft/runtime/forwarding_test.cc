@@ -109,6 +109,22 @@ TEST_F(ForwardingTest, RepeatedNoteIsNotExecutedAfterARestartOfEitherSide) {
   EXPECT_EQ(Count(), 3U);
 }
 
+// The numbers go on across terms, so the earlier process can be any distance ahead.
+TEST_F(ForwardingTest, LateNoteOfAnEarlierProcessCostsOnlyOneProposal) {
+  for (int i = 0; i < 10; ++i) group_.Propose(2);
+  group_.Lead(3);
+  Hold(Kind::kProposal);
+  group_.Propose(2);
+  group_.loses = nullptr;
+  Restart(2);
+  ASSERT_EQ(group_.Propose(2).outcome, "12");
+  DeliverNotes();
+  const Proposed& overtaken = group_.Propose(2);
+  EXPECT_EQ(group_.Propose(2).outcome, "14");
+  group_.Tick(kPatienceTicks);
+  EXPECT_EQ(overtaken.end, ProposalEnd::kUnknown);
+}
+
 TEST_F(ForwardingTest, CopyOfATakenProposalIsNotRefused) {
   group_.machine(1).holds_forwarded = true;
   Copy(Kind::kProposal);
