@@ -32,8 +32,9 @@ namespace blixard::raft {
 // Allocates only while its queues grow, and for errors.
 class ProposalForwarder final : ProposalListener {
  public:
-  // They share the link and the leader's inbox with acknowledgements. Further ones wait.
-  static constexpr size_t kMaxSent = 256;
+  // They share the link and the leader's inbox with acknowledgements. Further ones wait. All their
+  // outcomes must fit into a link's send queue at once.
+  static constexpr size_t kMaxSent = 128;
   static constexpr size_t kMaxSentBytes = size_t{2} << 20;
   static constexpr size_t kMaxOutcomeBytes = size_t{64} << 10;
   static constexpr uint64_t kPatienceElections = 10;  // in election timeouts

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "raft/core/message_codec.h"
+#include "raft/runtime/replica/proposal_forwarder.h"
 #include "raft/storage/snapshot_transfer_codec.h"
 #include "rpc/transport/link_limits.h"
 #include "tests/seed.h"
@@ -109,6 +110,18 @@ TEST_F(SendQueueTest, NoteWithAPayloadTravelsWithTheEntries) {
   EXPECT_EQ(SendQueue::ClassOf(note), SendQueue::Class::kControl);
   note.payload = memory::BufferPool::Default().AcquireCopy("a proposal").value();
   EXPECT_EQ(SendQueue::ClassOf(note), SendQueue::Class::kEntries);
+}
+
+// Unlike entries, an outcome that is dropped is not sent again.
+TEST_F(SendQueueTest, LargestOutcomesOfAFollowerFitBesideTheirEntries) {
+  using raft::ProposalForwarder;
+  queue_.Push(NextAppend(ProposalForwarder::kMaxSentBytes / 2));
+  queue_.Push(NextAppend(ProposalForwarder::kMaxSentBytes / 2));
+  raft::Message note;
+  note.type = raft::MessageType::kReadIndexReply;
+  note.payload = Payload(ProposalForwarder::kMaxOutcomeBytes);
+  for (size_t i = 0; i < ProposalForwarder::kMaxSent; ++i) queue_.Push(note);
+  EXPECT_TRUE(queue_.HasRoom(SendQueue::Class::kEntries, 0));
 }
 
 TEST_F(SendQueueTest, DiscardedChunksCountAsDequeued) {
