@@ -22,6 +22,7 @@ constexpr uint32_t kLongPollSeconds = 20;
 constexpr int kMaxUnknownVms = 2048;
 constexpr int kMaxUnknownGuests = 512;
 constexpr int kMaxTemplates = 256;
+constexpr size_t kMaxTenantBytes = size_t{4} << 10;
 
 Action FromProto(v1::Assignment::Action action) {
   switch (action) {
@@ -147,6 +148,10 @@ v1::HostStatus ToProto(const HostStatus& host, const NodeIdentity& node) {
     added.set_problem(ToMessage(each.problem));
     if (each.is_outdated) added.set_outdated(true);
     for (const std::string& mac : each.literal_macs) added.add_literal_macs(ToMessage(mac));
+    const size_t without_tenants = added.ByteSizeLong();
+    for (const std::string& tenant : each.tenants) added.add_tenants(ToMessage(tenant));
+    // The cluster would not store the list, which could make the report too large.
+    if (added.ByteSizeLong() - without_tenants > kMaxTenantBytes) added.clear_tenants();
   }
   return status;
 }

@@ -96,6 +96,7 @@ TemplateStatus TemplateDirectory::Check(const std::string& name) const {
   }
   if (!status.problem.empty()) return status;
   status.literal_macs = ListLiteralMacs(options_.path, name);
+  status.tenants = ListTemplateTenants(options_.path, name);
   LOG_IF(WARNING, status.is_outdated)
       << "template \"" << name
       << "\" has outdated programs, which can remove a disk that is in use or another cluster's; "

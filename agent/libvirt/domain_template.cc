@@ -32,12 +32,18 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
   return text;
 }
 
+// Empty: all. Instantiate rejects a template that lists none.
+std::vector<std::string> ReadTenants(const XmlNode& domain) {
+  std::vector<std::string> tenants;
+  for (const XmlNode& entry : domain.Select(kTenants)) {
+    if (tenants.emplace_back(absl::StripAsciiWhitespace(entry.Text())) == "*") return {};
+  }
+  return tenants;
+}
+
 bool AllowsTenant(const XmlNode& domain, const std::string& tenant) {
-  const std::vector<XmlNode> listed = domain.Select(kTenants);
-  return std::any_of(listed.begin(), listed.end(), [&tenant](const XmlNode& entry) {
-    const std::string name(absl::StripAsciiWhitespace(entry.Text()));
-    return name == "*" || name == tenant;
-  });
+  const std::vector<std::string> listed = ReadTenants(domain);
+  return listed.empty() || std::ranges::count(listed, tenant) > 0;
 }
 
 std::string ExpandText(const XmlNode& node, const Assignment& assignment) {
@@ -170,6 +176,12 @@ std::vector<std::string> ListLiteralMacs(const std::string& directory, const std
       absl::StrAppend(&mac, mac.empty() ? "" : ":", byte.size() == 1 ? "0" : "", byte);
   }
   return macs;
+}
+
+std::vector<std::string> ListTemplateTenants(const std::string& directory,
+                                             const std::string& name) {
+  const absl::StatusOr<XmlDocument> xml = ParseTemplate(directory, name);
+  return xml.ok() ? ReadTenants(xml->root()) : std::vector<std::string>();
 }
 
 bool AnyTemplateHasHugePages(const std::string& directory) {

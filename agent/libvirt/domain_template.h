@@ -41,6 +41,9 @@ bool LacksMarkDirectory(const std::string& directory, const std::string& name);
 // The MAC addresses that all VMs of the template would share, as libvirt prints them.
 std::vector<std::string> ListLiteralMacs(const std::string& directory, const std::string& name);
 
+// The tenants that may use the template. Empty if all may, or if it is not well-formed.
+std::vector<std::string> ListTemplateTenants(const std::string& directory, const std::string& name);
+
 // Whether any template backs its guests with huge pages on its own.
 bool AnyTemplateHasHugePages(const std::string& directory);
 

@@ -22,6 +22,7 @@ struct TemplateStatus {
   std::string problem{};
   bool is_outdated = false;                 // a program is a copy of an example of 0.3.0
   std::vector<std::string> literal_macs{};  // addresses that every VM of the template would get
+  std::vector<std::string> tenants{};       // that may use it; empty: all
 
   bool operator==(const TemplateStatus&) const = default;
 };

@@ -1,6 +1,7 @@
 // blixardctl watch: changes of nodes and VMs as they happen.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <iostream>
 #include <memory>
@@ -77,8 +78,10 @@ std::string DescribeChange(const v1::Change& change) {
                          DescribeLocation(change), rpc::Describe(change.resources()),
                          DescribeDetails(change));
     case v1::Change::VM_GONE:
-      return fmt::format("VM {} deleted from node {}", VmName(change.tenant(), change.vm_name()),
-                         DescribeLocation(change));
+      return fmt::format(
+          "VM {} {} from node {}", VmName(change.tenant(), change.vm_name()),
+          std::ranges::count(change.details(), v1::Change::PREEMPTED) > 0 ? "preempted" : "deleted",
+          DescribeLocation(change));
     default:
       return "unknown event type; upgrade blixardctl";
   }

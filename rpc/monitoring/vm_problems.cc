@@ -6,7 +6,7 @@
 #include "rpc/proto/placement.pb.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
-#include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::rpc {
 namespace {
@@ -42,8 +42,7 @@ bool IsUnmanaged(const VmRecord& record) {
 bool IsKnownToRun(const scheduler::LifecycleTable& table, const scheduler::Vm& vm,
                   const VmRecord& record) {
   if (record.name().empty())
-    return scheduler::lifecycle::ImplicitState(table, vm.placement.node) ==
-           scheduler::stored::VM_RUNNING;
+    return scheduler::ImplicitState(table, vm.placement.node) == scheduler::stored::VM_RUNNING;
   const bool is_between_nodes =
       record.migration().phase() > scheduler::stored::Migration::TRANSFER &&
       !record.migration().runs_at_source();

@@ -40,6 +40,29 @@ uint32_t AddCpu(std::string features, scheduler::stored::LifecycleRequest::Repor
   return report.cpus_size();
 }
 
+// Adds each list that fits whole, since a part of one would forbid tenants that the host permits.
+// It comes last, because the rest of the record may leave less room than the limit.
+void AddTemplateTenants(const v1::HostStatus& host, scheduler::stored::HostRecord& record) {
+  constexpr size_t kRecordFrameBytes = 32;
+  constexpr size_t kNameFrameBytes = 2;
+  const size_t used = record.ByteSizeLong() + kRecordFrameBytes + record.templates_size();
+  size_t room = std::min(scheduler::kMaxTemplateTenantBytes,
+                         std::max(scheduler::kMaxLifecycleRecordBytes, used) - used);
+  for (scheduler::stored::HostRecord::Template& added : *record.mutable_templates()) {
+    const auto reported =
+        std::ranges::find(host.templates(), added.name(), &v1::HostStatus::Template::name);
+    std::set<std::string> tenants;
+    size_t bytes = 0;
+    for (const std::string& tenant : reported->tenants()) {
+      if (bytes <= room && scheduler::IsValidName(tenant) && tenants.insert(tenant).second)
+        bytes += tenant.size() + kNameFrameBytes;
+    }
+    if (bytes > room) continue;
+    room -= bytes;
+    added.mutable_tenants()->Add(tenants.begin(), tenants.end());
+  }
+}
+
 // A template that no VM could name is left out.
 void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleRequest& command) {
   command.set_host_problem(scheduler::ShortenText(host.problem()));
@@ -75,6 +98,7 @@ void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleReque
                           ? scheduler::ShortenText(each.problem())
                           : "it is invalid");
   }
+  AddTemplateTenants(host, record);
 }
 
 void TranslateDisks(const v1::DiskReport& reported, scheduler::stored::DiskReport& disks) {

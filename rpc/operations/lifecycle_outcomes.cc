@@ -8,6 +8,7 @@
 #include "rpc/operations/operation_reads.h"
 #include "rpc/service/change_outcomes.h"
 #include "rpc/service/specs.h"
+#include "rpc/status/error_status.h"
 #include "rpc/status/valid_text.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
@@ -19,19 +20,35 @@ namespace {
 
 using scheduler::OutcomeCode;
 
+// The VMs have consecutive IDs from `first`, since their names may have been reused. Below level 8
+// that ID is not recorded and is 0, so only the names identify them.
 void AddPlacements(const scheduler::ClusterState& state, absl::string_view tenant,
-                   absl::string_view batch, v1::OperationResponse& response) {
+                   absl::string_view batch, uint64_t first, v1::OperationResponse& response) {
+  uint64_t next = first;
   for (const scheduler::NewVm& submitted : scheduler::ReadBatch(batch)) {
     const auto vm = scheduler::DescribeVm(state, {tenant, submitted.name});
-    if (!vm.has_value()) continue;
+    const uint64_t found = vm.has_value() ? static_cast<uint64_t>(vm->id) : 0;
+    const uint64_t id = first != 0 ? next++ : found;
+    if (id == 0) continue;
     v1::Step& step = *response.add_steps();
     step.set_kind(v1::Step::PLACE);
     step.set_tenant(std::string(tenant));
     step.set_vm(std::string(submitted.name));
-    step.set_vm_id(static_cast<uint64_t>(vm->id));
+    step.set_vm_id(id);
+    if (!vm.has_value() || found != id) continue;
     step.set_target(std::string(vm->node_name.view()));
     SetCellsAndGpus(*vm, step);
   }
+}
+
+void AddSubmitted(const scheduler::ClusterState& state, absl::string_view tenant,
+                  absl::string_view batch, const scheduler::Outcome& outcome,
+                  v1::OperationResponse& response) {
+  if (outcome.created_id() == 0)
+    return AddPlacements(state, tenant, batch, static_cast<uint64_t>(outcome.first_vm()), response);
+  const scheduler::stored::Operation& queued = state.lifecycle().operation(outcome.created_id());
+  if (queued.state() == scheduler::stored::Operation::SUCCEEDED)
+    AddPlacements(state, tenant, batch, queued.first_vm(), response);
 }
 
 }  // namespace
@@ -39,9 +56,12 @@ void AddPlacements(const scheduler::ClusterState& state, absl::string_view tenan
 grpc::Status ReadLifecycleOutcome(absl::string_view bytes, const scheduler::Request& request,
                                   scheduler::Outcome& outcome) {
   grpc::Status status = internal::ReadOutcome(bytes, request, outcome);
-  if (bytes.size() <= scheduler::kOutcomeBytes || outcome.code == OutcomeCode::kIdReused)
+  if (status.ok() || bytes.size() <= scheduler::kOutcomeBytes ||
+      outcome.code == OutcomeCode::kIdReused)
     return status;
-  return internal::ExplainLone(outcome.code, request, bytes.substr(scheduler::kOutcomeBytes));
+  // The leader's message is complete, so it needs no prefix.
+  return WithReason({status.error_code(), ValidText(bytes.substr(scheduler::kOutcomeBytes))},
+                    FindReason(status), FindRetryDelay(status));
 }
 
 grpc::Status AnswerOperation(absl::string_view bytes, const scheduler::Request& request,
@@ -62,9 +82,9 @@ grpc::Status AnswerOperation(absl::string_view bytes, const scheduler::Request& 
   const uint64_t id = command.has_cancel() ? command.cancel().operation() : outcome.created_id();
   machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
     if (command.has_submit())
-      AddPlacements(state, request.tenant, command.submit().batch(), response);
-    if (command.has_adopt_guest())
-      AddPlacements(state, request.tenant, command.adopt_guest().batch(), response);
+      AddSubmitted(state, request.tenant, command.submit().batch(), outcome, response);
+    if (const auto& adopted = command.adopt_guest(); command.has_adopt_guest())
+      AddPlacements(state, request.tenant, adopted.batch(), adopted.vm(), response);
     if (id == 0) return;
     if (command.has_drain_nodes() || command.has_fence_nodes()) {
       const scheduler::LifecycleTable& table = state.lifecycle();

@@ -13,13 +13,13 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "rpc/service/lifecycle_status.h"
+#include "rpc/service/pending_vms.h"
 #include "rpc/service/placement_answers.h"
 #include "rpc/service/specs.h"
 #include "rpc/status/valid_text.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/object_version.h"
-#include "scheduler/replicated/format/vm_batch.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/node_failures.h"
@@ -122,29 +122,6 @@ void DescribeReserve(const scheduler::Fleet& fleet, v1::GetSettingsResponse& res
         *(i == 0 ? response.mutable_reserve_vcpu_milli() : response.mutable_reserve_memory_mib());
     use.set_reserved(fleet.failover_reserve(i).reserved);
     use.set_free(fleet.failover_reserve(i).free);
-  }
-}
-
-enum class PendingSpec : uint8_t { kOmitted, kShown };
-
-void AddPendingVm(const ClusterState& state, scheduler::VmDetails vm, PendingSpec spec,
-                  v1::ListPendingVmsResponse& response) {
-  const uint64_t operation = state.lifecycle().FindPending({vm.tenant.view(), vm.name.view()});
-  const uint64_t version =
-      scheduler::PendingVmVersion(operation, vm.resources, vm.needs, vm.labels);
-  if (spec == PendingSpec::kOmitted) {
-    vm.needs.clear();
-    vm.labels.clear();
-  }
-  v1::Vm& message = *response.add_vms();
-  FillIn(vm, &message);
-  message.set_version(version);
-  AddStatus(state, message);
-  if (spec == PendingSpec::kOmitted) return;
-  for (const scheduler::NewVm& each :
-       scheduler::ReadBatch(state.lifecycle().submission(operation).batch())) {
-    if (each.name == vm.name.view() && !each.node.empty())
-      message.mutable_status()->set_requested_node(std::string(each.node));
   }
 }
 
@@ -285,10 +262,8 @@ absl::Status ReadState(const ClusterState& state, const v1::ListPendingVmsReques
     named.set_tenant(request.tenant());
     named.set_name(request.name());
     if (absl::Status valid = CheckRead(named); !valid.ok()) return valid;
-    const uint64_t operation = state.lifecycle().FindPending({tenant, request.name()});
-    for (const scheduler::VmDetails& vm : scheduler::lifecycle::ListPendingVms(state, operation)) {
-      if (vm.name.view() == request.name()) AddPendingVm(state, vm, PendingSpec::kShown, response);
-    }
+    if (std::optional<v1::Vm> vm = FindPendingVm(state, {tenant, request.name()}))
+      *response.add_vms() = *std::move(vm);
     return absl::OkStatus();
   }
   const auto add = [&](const stored::Record& record) -> size_t {
@@ -300,8 +275,8 @@ absl::Status ReadState(const ClusterState& state, const v1::ListPendingVmsReques
     for (const scheduler::VmDetails& vm : vms) bytes += vm.needs.size() + vm.labels.size();
     const bool has_specs = request.with_specs() && bytes <= kPageItems * kSpecBytesPerItem;
     for (scheduler::VmDetails& vm : vms) {
-      AddPendingVm(state, std::move(vm), has_specs ? PendingSpec::kShown : PendingSpec::kOmitted,
-                   response);
+      *response.add_vms() = DescribePendingVm(
+          state, std::move(vm), has_specs ? PendingSpec::kShown : PendingSpec::kOmitted);
       if (has_specs) response.mutable_vms()->rbegin()->mutable_needs();
     }
     return vms.size() + (has_specs ? bytes / kSpecBytesPerItem : 0);

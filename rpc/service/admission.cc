@@ -81,12 +81,20 @@ grpc::Status Admission::Deny(const CallOrigin& origin, const RequestHead& head,
   return {grpc::StatusCode::UNAVAILABLE, denial.error_message() + "; try another replica"};
 }
 
+std::optional<CallerView> Admission::FindExpiredCaller(const CallOrigin& origin,
+                                                       const RequestHead& head) const {
+  if (access_ == nullptr) return std::nullopt;
+  absl::StatusOr<CallerView> caller =
+      access_->IdentifyExpired(origin.certificate, head.Find("authorization"));
+  if (!caller.ok() || !MayCall(caller->role, head.path())) return std::nullopt;
+  return *std::move(caller);
+}
+
 // An agent whose certificate has only expired is alive.
 void Admission::RecordExpiredAgent(const CallOrigin& origin, const RequestHead& head) {
-  if (access_ == nullptr || !IsAgentMethod(head.path())) return;
-  const absl::StatusOr<CallerView> caller =
-      access_->IdentifyExpired(origin.certificate, head.Find("authorization"));
-  if (!caller.ok() || !MayCall(caller->role, head.path())) return;
+  if (!IsAgentMethod(head.path())) return;
+  const std::optional<CallerView> caller = FindExpiredCaller(origin, head);
+  if (!caller) return;
   LOG_EVERY_T(WARNING, 5) << "refusing the agent "
                           << (caller->node.empty() ? ""
                                                    : absl::StrCat("of node ", caller->node, " "))
@@ -97,6 +105,9 @@ void Admission::RecordExpiredAgent(const CallOrigin& origin, const RequestHead& 
 
 grpc::Status Admission::Recheck(const CallContext& call) const {
   const absl::StatusOr<CallerView> caller = Authorize(call);
+  // The client may have renewed its certificate since the stream began.
+  if (absl::IsUnauthenticated(caller.status()) && FindExpiredCaller(call.origin(), call.head()))
+    return {grpc::StatusCode::UNAVAILABLE, std::string(caller.status().message())};
   if (!caller.ok()) return ToGrpcStatus(caller.status());
   if (call.place.is_taken() && !caller->node.empty()) return CheckNode(caller->node, call.node);
   if (!call.place.is_taken() || caller->tenant.empty() || caller->tenant == call.tenant)

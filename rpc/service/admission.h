@@ -4,6 +4,8 @@
 
 #include <grpcpp/support/status.h>
 
+#include <optional>
+
 #include "absl/status/statusor.h"
 #include "rpc/server/call_context.h"
 #include "rpc/server/call_hooks.h"
@@ -34,7 +36,8 @@ class Admission {
   // which may be much later; that only authorizes.
   grpc::Status Admit(CallContext& call);
 
-  // Checks that the credentials of an open stream still grant what it was admitted with.
+  // Checks that the credentials of an open stream still grant what it was admitted with. Returns
+  // UNAVAILABLE if the certificate has only expired, so that the client connects again.
   grpc::Status Recheck(const CallContext& call) const;
 
   // For CallHooks::classify. Agents are clients even with an operator's credentials. Without TLS,
@@ -51,6 +54,9 @@ class Admission {
   grpc::Status Deny(const CallOrigin& origin, const RequestHead& head, const grpc::Status& denial);
 
  private:
+  // For a rejected caller: who it is, if it would be admitted but for its certificate's dates.
+  std::optional<CallerView> FindExpiredCaller(const CallOrigin& origin,
+                                              const RequestHead& head) const;
   void RecordExpiredAgent(const CallOrigin& origin, const RequestHead& head);
   absl::StatusOr<CallerView> Authorize(const CallContext& call) const;
 

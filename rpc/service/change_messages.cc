@@ -78,6 +78,8 @@ void AddEventStatus(const StateChange& change, v1::Change& message, SpareChangeP
     message.mutable_vm_status()->set_observed(static_cast<v1::VmState>(status.state));
     message.mutable_vm_status()->set_desired(status.is_stopped ? v1::VM_STATE_STOPPED
                                                                : v1::VM_STATE_RUNNING);
+    AddNodeState(static_cast<v1::NodeStatus::State>(status.node_state),
+                 *message.mutable_vm_status());
   } else if (change.kind == StateChange::Kind::kNodeStatus && change.node != scheduler::kNoNode) {
     message.set_allocated_node_status(spares.Take<v1::NodeStatus>());
     message.mutable_node_status()->set_state(static_cast<v1::NodeStatus::State>(status.state));

@@ -147,11 +147,10 @@ absl::string_view ReasonOf(OutcomeCode code) {
 }
 
 // With what programs read.
-grpc::Status Reasoned(OutcomeCode code, const grpc::Status& status) {
+grpc::Status Reasoned(OutcomeCode code, const grpc::Status& status, uint32_t retry_seconds = 0) {
   if (status.ok()) return status;
   const bool may_be_repeated = status.error_code() == grpc::StatusCode::RESOURCE_EXHAUSTED;
-  return WithReason(status, ReasonOf(code),
-                    may_be_repeated ? absl::Seconds(1) : absl::ZeroDuration());
+  return WithReason(status, ReasonOf(code), absl::Seconds(may_be_repeated ? 1 : retry_seconds));
 }
 
 grpc::Status Describe(OutcomeCode code, const Request& request) {
@@ -233,7 +232,8 @@ grpc::Status internal::ReadOutcome(absl::string_view bytes, const Request& reque
   if (status.ok() || bytes.size() == scheduler::kOutcomeBytes) return status;
   return Reasoned(
       outcome.code,
-      {status.error_code(), Cannot(request, ValidText(bytes.substr(scheduler::kOutcomeBytes)))});
+      {status.error_code(), Cannot(request, ValidText(bytes.substr(scheduler::kOutcomeBytes)))},
+      outcome.code == OutcomeCode::kUnsuitable ? outcome.retry_seconds() : 0);
 }
 
 grpc::Status internal::ExplainLone(OutcomeCode code, Request request, absl::string_view message) {

@@ -74,6 +74,11 @@ void AddUnknownGuests(const scheduler::ClusterState& state, v1::Node& node) {
 
 }  // namespace
 
+void AddNodeState(v1::NodeStatus::State state, v1::VmStatus& status) {
+  if (state == v1::NodeStatus::SILENT || state == v1::NodeStatus::UNHEARD)
+    status.set_node_state(state);
+}
+
 void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm) {
   if (!scheduler::HasRecords(state.level())) return;
   const auto found = scheduler::lifecycle::FindVmStatus(state, {vm.tenant(), vm.name()});
@@ -91,8 +96,7 @@ void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm) {
       policy != scheduler::kDefaultPolicy)
     status.set_default_policy(std::string(policy));
   const auto& node = state.lifecycle().node(state.ledger().fleet().Find(vm.node_name()));
-  if (scheduler::IsOverdue(node) && !node.fenced())
-    status.set_node_state(static_cast<v1::NodeStatus::State>(scheduler::StateOf(node)));
+  AddNodeState(static_cast<v1::NodeStatus::State>(scheduler::StateOf(node)), status);
   AddGuest(*found, vm.vm_id(), status);
   if (scheduler::IsUnconfirmed(state.lifecycle().vm(vm.vm_id()))) status.set_unconfirmed(true);
   const scheduler::stored::DiskReport& disks = state.lifecycle().disks(vm.vm_id()).report();
@@ -155,6 +159,7 @@ void AddDetails(const scheduler::ClusterState& state, v1::Node& node) {
     added.set_problem(ValidText(stored.problem()));
     if (stored.outdated()) added.set_outdated(true);
     for (const std::string& mac : stored.literal_macs()) added.add_literal_macs(ValidText(mac));
+    for (const std::string& tenant : stored.tenants()) added.add_tenants(ValidText(tenant));
   }
 }
 

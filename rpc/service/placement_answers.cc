@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "rpc/service/lifecycle_status.h"
+#include "rpc/service/pending_vms.h"
 #include "rpc/service/specs.h"
 #include "rpc/status/error_status.h"
 #include "scheduler/core/groups.h"
@@ -205,14 +206,18 @@ absl::Status CheckRead(const v1::ListTenantsRequest& request) { return CheckPage
 grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
                         const v1::GetVmRequest& request, v1::GetVmResponse* response) {
   const bool exists = state.Read([&](const scheduler::ClusterState& now, raft::LogIndex applied) {
-    const auto vm =
-        scheduler::DescribeVm(now, {scheduler::TenantKey(request.tenant()), request.name()});
-    if (!vm.has_value()) return false;
-    FillIn(*vm, response->mutable_vm());
-    AddStatus(now, *response->mutable_vm());
-    AddDetails(now, *response->mutable_vm());
+    const scheduler::VmKey key(scheduler::TenantKey(request.tenant()), request.name());
     response->set_applied_index(applied.value);
-    return true;
+    if (const auto vm = scheduler::DescribeVm(now, key)) {
+      FillIn(*vm, response->mutable_vm());
+      AddStatus(now, *response->mutable_vm());
+      AddDetails(now, *response->mutable_vm());
+      return true;
+    }
+    if (!request.include_pending()) return false;
+    const std::optional<v1::Vm> pending = FindPendingVm(now, key);
+    if (pending) *response->mutable_vm() = *pending;
+    return pending.has_value();
   });
   if (!exists) {
     return ToGrpcStatus(absl::NotFoundError(absl::StrCat("VM \"", request.name(), "\" not found")));

@@ -112,9 +112,7 @@ absl::StatusOr<TenantTable::TenantId> TenantTable::FindOrAdd(absl::string_view n
 
 void TenantTable::DropIfIdle(TenantId id) {
   Tenant& tenant = tenants_[Index(id)];
-  if (id == TenantId{0} || tenant.used.vms > 0 || tenant.used.disk_gib > 0 ||
-      tenant.quota != TenantQuota{})
-    return;
+  if (id == TenantId{0} || tenant.used != TenantAmounts{} || tenant.quota != TenantQuota{}) return;
   if (tenant.name.empty()) return;  // already dropped
   by_name_.erase(tenant.name);
   names_[Index(id)] = {};

@@ -55,18 +55,25 @@ void Transaction::BookPools(const Claim& claim, int32_t sign) {
   OnRollback([&ledger, claim, sign] { ledger.CountPools(claim, -sign); });
 }
 
+bool Transaction::BookQuota(absl::string_view tenant, const TenantAmounts& amounts, int32_t sign) {
+  TenantTable& tenants = journal_.ledger_.tenants_;
+  const absl::StatusOr<TenantTable::TenantId> found = tenants.FindOrAdd(tenant);
+  if (!found.ok()) return false;
+  DropAtEnd({.tenant = *found});
+  tenants.Count(*found, amounts, sign);
+  OnRollback([&tenants, id = *found, amounts, sign] { tenants.Count(id, amounts, -sign); });
+  return true;
+}
+
 bool Transaction::BookDisk(DiskBooking disk, int32_t sign) {
   Ledger& ledger = journal_.ledger_;
   if (sign > 0 && disk.node_gib > 0 &&
       !ledger.fleet().CanAdopt(disk.node, {.resources = {.disk_gib = disk.node_gib}}))
     return false;
-  const absl::StatusOr<TenantTable::TenantId> found = ledger.tenants_.FindOrAdd(disk.tenant);
-  if (!found.ok()) return false;
-  DropAtEnd({.tenant = *found});
+  if (!BookQuota(disk.tenant, {.disk_gib = disk.quota_gib}, sign)) return false;
   disk.pool = Copy(disk.pool);
-  const auto count = [&ledger, disk, tenant = *found](int32_t times) {
+  const auto count = [&ledger, disk](int32_t times) {
     Fleet& fleet = ledger.fleet_;
-    ledger.tenants_.Count(tenant, TenantAmounts{.disk_gib = disk.quota_gib}, times);
     if (disk.pool_gib > 0) fleet.pools_.CountUnclaimed(disk.pool, times * int64_t{disk.pool_gib});
     if (disk.node_gib > 0) fleet.CountDisk(disk.node, disk.node_gib, times);
   };

@@ -88,6 +88,9 @@ class Transaction {
 
   // Books or, if `sign` is -1, frees only the pools, for a VM that has no node at present.
   void BookPools(const Claim& claim, int32_t sign);
+  // Books or frees amounts of a tenant that no VM's claim covers, regardless of its quota. Returns
+  // false, with nothing changed, if the tenant cannot be added.
+  bool BookQuota(absl::string_view tenant, const TenantAmounts& amounts, int32_t sign);
   // Books or frees it, regardless of quotas and capacities. Returns false, with nothing changed, if
   // the node's sum would overflow or the tenant cannot be added.
   bool BookDisk(DiskBooking disk, int32_t sign);

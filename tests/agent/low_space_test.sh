@@ -64,6 +64,7 @@ fi
 
 await "almost full: 1\..*new: the storage of $PWD/vms is almost full" cluster problems
 await 'state: +ready.*low space: +the storage of' node get new
+await 'small; only for default' node get new
 await '"kind":"LOW_STORAGE_SPACE"' cluster problems --output json
 rm vms/ballast
 await '^no problems' cluster problems

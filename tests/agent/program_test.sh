@@ -54,10 +54,10 @@ expect 0 '{"model":"T4","count":2}' json node get n1
 
 create web --numa-cells 1 --gpus 1
 create shared --gpus 0.5
-create foreign --tenant red
+expect 1 'no host permits tenant "red"' "$ctl" vm create foreign --tenant red --vcpu 1 --memory-gib 1 --template small
 await '"observed":"VM_STATE_RUNNING"' json vm get web
 await 'cannot share a GPU' "$ctl" vm get shared
-await 'tenant "red" may not use it' "$ctl" vm get foreign --tenant red
+expect 0 "small; only for default" "$ctl" node get n1
 expect 0 "" "$ctl" vm update web --vcpu 2
 await 'cannot change the vCPUs' "$ctl" vm get web
 expect 0 "" "$ctl" vm stop web
@@ -65,7 +65,17 @@ await '"observed":"VM_STATE_STOPPED"' json vm get web
 expect 0 "" "$ctl" vm start web
 await '"observed":"VM_STATE_RUNNING"' json vm get web
 for vm in web shared; do expect 0 "" "$ctl" vm delete "$vm"; done
-expect 0 "" "$ctl" vm delete foreign --tenant red
+await '"used":\{"vcpu_milli":0,"memory_mib":0,"disk' json node get n1
+
+# The cluster cannot store a list of 1,000 tenants, so only the agent enforces it.
+sed "s|<tenant>default</tenant>|$(printf '<tenant>tenant-%d</tenant>' {1..1000})|" small.xml >many.tmp
+mv many.tmp many.xml
+for tenant in tenant-1000 red; do
+  expect 0 "" "$ctl" vm create listed --tenant "$tenant" --vcpu 1 --memory-gib 1 --template many
+done
+await '"observed":"VM_STATE_RUNNING"' json vm get listed --tenant tenant-1000
+await 'tenant "red" may not use it' "$ctl" vm get listed --tenant red
+for tenant in tenant-1000 red; do expect 0 "" "$ctl" vm delete listed --tenant "$tenant"; done
 await '"used":\{"vcpu_milli":0,"memory_mib":0,"disk' json node get n1
 
 # Programs, user data and waiting. The template is used at once, before the agent has reported it.

@@ -26,7 +26,7 @@ class PlacementTest(ClusterTest):
         self.enterContext(mock.patch.dict(os.environ, BLIXARD_ENDPOINTS=self.addresses[0]))
         with contextlib.redirect_stdout(io.StringIO()) as output:
             exec(code + "client.close()", {})
-        self.assertRegex(output.getvalue(), r"^rack3-a\n112 more VMs fit\nworker-0 left \S+\n0 of 4 nodes fit: ")
+        self.assertRegex(output.getvalue(), r"^rack3-a\n112 more VMs fit\nworker-0 was deleted\n0 of 4 nodes fit: ")
 
     def test_vm_is_created_patched_and_deleted(self):
         placed = self.client.create_vm(name="a", resources=SMALL)

@@ -46,7 +46,8 @@ std::string DescribeTemplate(const v1::HostStatus::Template& each) {
       each.name(), notes.empty() ? "" : " (" + absl::StrJoin(notes, ", ") + ")",
       each.literal_macs().empty() ? "" : "; literal MAC address ",
       absl::StrJoin(each.literal_macs(), ", "),
-      each.outdated() ? "; outdated programs: replace them with the package's examples" : "");
+      each.outdated() ? "; outdated programs: replace them with the package's examples" : "",
+      each.tenants().empty() ? "" : "; only for ", absl::StrJoin(each.tenants(), ", "));
 }
 
 void PrintCpu(int features) {

@@ -31,6 +31,7 @@
 #include "rpc/proto/operations.pb.h"
 #include "scheduler/core/policies.h"
 #include "scheduler/core/tenants.h"
+#include "scheduler/replicated/format/feature_levels.h"
 
 namespace blixard::rpc {
 namespace {
@@ -261,6 +262,14 @@ absl::StatusOr<v1::GetVmResponse> FindVm(const VmFlags& flags, const CommandCont
   request.set_consistency(flags.reads.consistency());
   auto placed = context.Ask(request);
   if (!absl::IsNotFound(placed.status())) return placed;
+  // Below level 8, the queue needs a read of its own.
+  v1::GetFeatureLevelRequest active;
+  active.set_consistency(request.consistency());
+  if (const auto level = context.Ask(active);
+      level.ok() && level->feature_level() >= scheduler::kStorageLevel) {
+    request.set_include_pending(true);
+    return context.Ask(request);
+  }
   v1::ListPendingVmsRequest list;
   list.set_name(flags.name);
   list.set_tenant(flags.tenant);

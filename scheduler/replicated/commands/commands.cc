@@ -161,6 +161,10 @@ Result Run(const lifecycle::CommandContext& context, size_t max_bytes) {
   decision.set_code(static_cast<uint32_t>(result.code));
   decision.set_retry_seconds(result.retry_seconds);
   if (result.id != 0) decision.set_vm_id(result.id);
+  if (result.first_vm != kNoVm) {
+    decision.set_vm_id(static_cast<uint64_t>(result.first_vm));
+    decision.set_node_id(static_cast<uint32_t>(kPlacedAtOnce));
+  }
   if (result.batch_stop != BatchStop::kNone)
     decision.set_node_id(static_cast<uint32_t>(result.batch_stop));
   if (!result.message.empty())

@@ -11,6 +11,16 @@
 #include "scheduler/replicated/lifecycle/controllers/reservations.h"
 
 namespace blixard::scheduler::commands {
+namespace {
+
+bool HasDefaultLimits(const LifecycleTable& table, const std::string& tenant,
+                      const stored::Policy& policy) {
+  const stored::Policy defaults = table.DefaultTenantPolicy(tenant);
+  return (!policy.has_max_priority() || policy.max_priority() == defaults.max_priority()) &&
+         (!policy.has_max_pending() || policy.max_pending() == defaults.max_pending());
+}
+
+}  // namespace
 
 Result SetQuota(Editor& editor) {
   return {.code = CodeOf(editor.SetQuota(editor.request().name, editor.request().body))};
@@ -43,7 +53,9 @@ Result SetPolicy(Editor& editor) {
     return Refuse(OutcomeCode::kBadArgument, "the tenant's name is invalid");
   }
   stored::Record record = editor.table().FindPolicy(changes.kind(), name);
-  if (is_group && !changes.has_max_unavailable()) {
+  record.mutable_policy()->MergeFrom(changes);
+  if (is_group ? !changes.has_max_unavailable()
+               : HasDefaultLimits(editor.table(), name, record.policy())) {
     editor.Erase(RecordKind::kPolicy, record.id());
     return {};
   }
@@ -51,7 +63,6 @@ Result SetPolicy(Editor& editor) {
     return Refuse(OutcomeCode::kLimitReached, "the limit of ", kMaxPolicies,
                   " budgets and tenant policies is reached");
   }
-  record.mutable_policy()->MergeFrom(changes);
   record.mutable_policy()->set_name(name);
   record.mutable_policy()->set_set_by(AuthorOf(editor, is_group));
   editor.Put(record.id() != 0 ? record.id() : editor.NextId(), record.policy());

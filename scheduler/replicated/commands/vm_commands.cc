@@ -250,8 +250,8 @@ Result RestartVm(Editor& editor) {
   if (!guest) return RefuseUnplacedVm(editor);
   stored::VmRecord& record = guest->record;
   if (IsMigrating(record) || record.migration().restarts() || record.preempted_by() != 0) {
-    return Refuse(OutcomeCode::kUnsuitable, "cannot restart VM \"", record.name(),
-                  "\" while it is being migrated or preempted");
+    return lifecycle::RefuseForNow("cannot restart VM \"", record.name(),
+                                   "\" while it is being migrated or preempted");
   }
   if (Result found = CheckGuestIsFound(editor, *guest); !found.ok()) return found;
   EndDoubtOfFirstRun(editor, *guest);
@@ -260,9 +260,8 @@ Result RestartVm(Editor& editor) {
     return Refuse(OutcomeCode::kUnsuitable, "VM \"", record.name(),
                   "\" has no template, so its node's agent does not manage it");
   // A healthy guest must not be stopped for a start that would fail.
-  lifecycle::HostNeeds needs = lifecycle::NeedsToStart(record);
-  needs.template_name = record.options().template_name();
-  if (Result fits = CheckHost(editor, *guest, needs); !fits.ok()) return fits;
+  if (Result fits = CheckHost(editor, *guest, lifecycle::NeedsToRestart(record)); !fits.ok())
+    return fits;
   if (Result reached = CheckReachesDisks(editor, *guest); !reached.ok()) return reached;
   if (record.restarting()) return {};
   record.clear_stopped();
@@ -368,8 +367,8 @@ Result SetVmOptions(Editor& editor) {
   }
   stored::VmRecord& record = guest->record;
   if (options.pinned() && (record.has_migration() || record.preempted_by() != 0)) {
-    return Refuse(OutcomeCode::kUnsuitable, "cannot pin VM \"", record.name(),
-                  "\" while it is being migrated or preempted");
+    return lifecycle::RefuseForNow("cannot pin VM \"", record.name(),
+                                   "\" while it is being migrated or preempted");
   }
   record.mutable_options()->MergeFrom(options);
   RecordAuthors(editor, options, record);
@@ -407,9 +406,11 @@ Result MigrateVm(Editor& editor) {
       PlanMove(editor, {.moved_disks = request.disks_moved() ? guest.id() : 0}, guest, target);
   if (plugins.has_failed()) return Refuse(OutcomeCode::kPluginFailed, plugins.status().message());
   if (const std::optional<Blocker>& why = move_group.blocker) {
-    return Refuse(OutcomeCode::kUnsuitable, "cannot migrate VM \"", why->vm, "\"",
-                  why->vm == guest.record.name() ? "" : ", which affinity ties to it", ": ",
-                  why->reason);
+    const std::string message = absl::StrCat(
+        "cannot migrate VM \"", why->vm, "\"",
+        why->vm == guest.record.name() ? "" : ", which affinity ties to it", ": ", why->reason);
+    return guest.record.has_migration() ? lifecycle::RefuseForNow(message)
+                                        : Refuse(OutcomeCode::kUnsuitable, message);
   }
   stored::Operation operation =
       NewOperation(editor, stored::Operation::MIGRATE, guest.record.name());

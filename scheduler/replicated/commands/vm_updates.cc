@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "scheduler/planners/place.h"
 #include "scheduler/replicated/commands/apply_patch.h"
@@ -33,7 +34,6 @@
 #include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/replicated/planned/group_binding.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
-#include "scheduler/state/cell_locality.h"
 
 namespace blixard::scheduler::commands {
 namespace {
@@ -48,22 +48,32 @@ std::optional<PlacedVmRecord> FindManagedVm(const Editor& editor, const KnownVm&
   return PlacedVmRecord{.vm = vm, .record = lifecycle::RecordOf(table, KeyOf(editor), vm)};
 }
 
-Result RefuseMigrating(const PlacedVmRecord& guest) {
-  return Refuse(OutcomeCode::kUnsuitable, "it is migrating; wait for operation ",
-                guest.record.migration().operation(), " or abort the migration");
+// A tenant can neither read nor abort the migration's operation.
+Result RefuseMigrating() {
+  return lifecycle::RefuseForNow("it is migrating; retry when the migration has ended");
+}
+
+bool GivesUpHugePages(const VmSpec& from, const VmSpec& to) {
+  if (from.huge_page_mib != 0 && to.resources.memory_mib < from.resources.memory_mib) return true;
+  return std::ranges::any_of(from.others, [&](const NamedAmount& had) {
+    const auto kept = std::ranges::find(to.others, had.name, &NamedAmount::name);
+    return absl::StartsWith(had.name, kHugePagesPrefix) &&
+           (kept == to.others.end() || kept->amount < had.amount);
+  });
 }
 
 // A guest keeps its pages, cells and GPUs until it stops, and a hold can keep none of them.
-Result CheckKeepsParts(const Fleet& fleet, const Claim& from, const Holding& held, const Claim& to,
+Result CheckKeepsParts(const VmSpec& from, const Holding& held, const VmSpec& to,
                        const Holding& holding) {
-  const VmSpec& before = *from.vm;
-  if (before.huge_page_mib != to.vm->huge_page_mib ||
-      (before.huge_page_mib != 0 && to.vm->resources.memory_mib < before.resources.memory_mib))
+  if (from.huge_page_mib != to.huge_page_mib || GivesUpHugePages(from, to))
     return Refuse(OutcomeCode::kUnsuitable,
                   "stop it before changing its page size or giving up huge pages");
-  const NodeParts& parts = fleet.parts(Fleet::RowOf(held.node));
-  const bool is_local = NeedsLocalParts(parts, from.demand) || NeedsLocalParts(parts, to.demand);
-  if (is_local && ((held.cells & ~holding.cells) != 0 || (held.devices & ~holding.devices) != 0))
+  // A further cell would take over a share of the others.
+  const bool gives_up_cells =
+      held.cells != 0 && (holding.cells != held.cells || to.cells < from.cells);
+  const bool gives_up_gpus = (held.devices & ~holding.devices) != 0 ||
+                             (held.devices != 0 && to.devices.share < from.devices.share);
+  if (gives_up_cells || gives_up_gpus)
     return Refuse(OutcomeCode::kUnsuitable,
                   "it would give up NUMA cells or GPUs that its guest uses; stop it first");
   return {};
@@ -123,13 +133,18 @@ Decision PlanResizeWithDisks(const Editor& editor, const KnownVm& vm, const Clai
   return decision;
 }
 
-Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownVm& vm) {
+// Only growth beyond the vCPUs and memory of `running` must fit the node and the quota.
+Result Resize(Editor& editor, const Resources& running, const DecodedVm& after, bool runs_on_agent,
+              KnownVm& vm) {
   lifecycle::UpdateHeldRoom(editor, lifecycle::Tier::kQueue);
   const lifecycle::HeldRoom& held = editor.controller_state().held_room;
   const bool was_overdrawn = held.IsOverdrawn(editor.fleet(), vm.node);
   Transaction transaction(editor.state().engine().journal);
   const absl::string_view tenant = editor.request().tenant;
-  const DecodedVm before(vm.resources, vm.needs);
+  const DecodedVm before({.vcpu_milli = running.vcpu_milli,
+                          .memory_mib = running.memory_mib,
+                          .disk_gib = vm.resources.disk_gib},
+                         vm.needs);
   // `vm` has the new lifetime already.
   const uint32_t booked_until = editor.state().FindVm(KeyOf(editor)).value_or(vm).until;
   const Claim from = transaction.Resolve(before.For(tenant, booked_until)).value();
@@ -143,9 +158,13 @@ Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownV
   // PlanResize counts the held VMs only against the failover reserve.
   const Exclusion held_vms = {.rows = &held.rows(), .held = &held};
   to->exclusions = &held_vms;
-  // The VM may grow back into what it gave up.
-  for (const uint64_t hold : IdsOf(editor.index().shrinks_by_vm, static_cast<uint64_t>(vm.id)))
+  for (const uint64_t hold : IdsOf(editor.index().shrinks_by_vm, static_cast<uint64_t>(vm.id))) {
     ReleaseHold(editor.table().hold(hold), editor.state().specs(), transaction);
+    const DecodedVm shrunk(vm.resources, vm.needs);
+    transaction.Release(transaction.Resolve(shrunk.For(tenant, booked_until)).value(),
+                        vm.holding());
+    transaction.Allocate(from, vm.holding());
+  }
   const Decision decision = PlanResizeWithDisks(editor, vm, from, *to);
   if (decision.verdict == Decision::Verdict::kNoFit) {
     Refusal refusal = {.nodes = 1};
@@ -174,7 +193,7 @@ Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownV
     return {.code = OutcomeCode::kNoFit};
   }
   if (runs_on_agent) {
-    Result kept = CheckKeepsParts(editor.fleet(), from, vm.holding(), *to, decision.holding);
+    Result kept = CheckKeepsParts(*from.vm, vm.holding(), *to->vm, decision.holding);
     if (!kept.ok()) return kept;
   }
   transaction.Commit();
@@ -189,11 +208,12 @@ Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownV
 // until it stops, so that much stays booked.
 Result Rebook(Editor& editor, KnownVm vm, const DecodedVm& after, const Editor::NewTexts& texts) {
   std::optional<PlacedVmRecord> guest = FindManagedVm(editor, vm);
-  if (guest && guest->record.has_migration()) return RefuseMigrating(*guest);
+  if (guest && guest->record.has_migration()) return RefuseMigrating();
   const bool runs_on_agent =
       guest && HasAgent(editor.table().node(vm.node)) && !lifecycle::IsAtRest(guest->record);
   Resources running = guest ? lifecycle::RunningSizeOf(editor, *guest) : vm.resources;
-  if (Result resized = Resize(editor, after, runs_on_agent, vm); !resized.ok()) return resized;
+  if (Result resized = Resize(editor, running, after, runs_on_agent, vm); !resized.ok())
+    return resized;
   std::optional<stored::Hold> excess;
   if (runs_on_agent && editor.state().level() >= kAutomationLevel) {
     guest->vm = vm;
@@ -201,7 +221,7 @@ Result Rebook(Editor& editor, KnownVm vm, const DecodedVm& after, const Editor::
     if (const stored::Disks& disks = editor.table().disks(guest->id());
         disks.local() && disks.report().has_size_gib())
       running.disk_gib = 0;
-    excess = lifecycle::MakeShrinkHold(*guest, running);
+    excess = lifecycle::MakeShrinkHold(editor, *guest, running);
   }
   const std::vector<uint64_t> released =
       IdsOf(editor.index().shrinks_by_vm, static_cast<uint64_t>(vm.id));
@@ -359,7 +379,7 @@ Result DeleteVm(Editor& editor) {
           guest ? lifecycle::CheckUnprotected(KeyOf(editor), guest->record.options()) : Result{};
       !allowed.ok())
     return allowed;
-  if (guest && IsMigrating(guest->record)) return RefuseMigrating(*guest);
+  if (guest && IsMigrating(guest->record)) return RefuseMigrating();
   if (guest && guest->record.has_migration()) {
     Result aborted = editor.Atomically([&] {
       lifecycle::AbortMigration(editor, *guest, "the VM was deleted");

@@ -55,6 +55,9 @@ enum class BatchStop : uint32_t {
   kGaveUp = UINT32_MAX - 1,  // the search could not rule out a placement of the gang
 };
 
+// Stored in place of a node ID; see Outcome::first_vm.
+inline constexpr NodeId kPlacedAtOnce{UINT32_MAX};
+
 struct Outcome {
   OutcomeCode code = OutcomeCode::kInvalid;
   // kOk: the node registered, removed, or that the VM is or was on, as users know it (ShownNode).
@@ -65,8 +68,11 @@ struct Outcome {
   // These results share the stored fields above. Of RequestOp::kPlaceVms:
   BatchStop batch_stop() const { return static_cast<BatchStop>(node_id); }
   // Of RequestOp::kLifecycle: the ID of its operation or incarnation, or 0.
-  uint64_t created_id() const { return static_cast<uint64_t>(vm_id); }
-  // Of its kNoFit, except in a retry: the cause should pass within this time. 0: it lasts.
+  uint64_t created_id() const { return first_vm() == kNoVm ? static_cast<uint64_t>(vm_id) : 0; }
+  // From level 8, of a submission that needed no operation: its VMs have consecutive IDs from this.
+  VmId first_vm() const { return node_id == kPlacedAtOnce ? vm_id : kNoVm; }
+  // Of its kNoFit and of any kUnsuitable, except in a retry: a new request may succeed after this
+  // time. 0: the cause lasts.
   uint32_t retry_seconds() const { return static_cast<uint32_t>(node_id); }
 
   friend bool operator==(const Outcome&, const Outcome&) = default;

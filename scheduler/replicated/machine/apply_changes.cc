@@ -53,7 +53,8 @@ class ChangeApplier {
     }
     if (step.has_change_node()) return ChangeNode(step.change_node());
     if (step.has_move_vm()) return MoveVm(step.move_vm());
-    if (step.has_remove_vm()) return RemoveVm(step.remove_vm());
+    // A deletion is never a step.
+    if (step.has_remove_vm()) return RemoveVm(step.remove_vm(), StateChange::kPreempted);
     if (!step.put().empty()) return state_.PutRecord(step.put());
     state_.EraseRecord(step.erase_kind(), step.erase_id());
     return true;
@@ -127,9 +128,9 @@ class ChangeApplier {
     return true;
   }
 
-  bool RemoveVm(const stored::Vm& record) {
+  bool RemoveVm(const stored::Vm& record, StateChange::Details why = 0) {
     const std::optional<VmPlacement> vm = FindSame(record);
-    if (vm) state_.RemoveVm(KeyOf(record), *vm);
+    if (vm) state_.RemoveVm(KeyOf(record), *vm, why);
     return vm.has_value();
   }
 

@@ -41,10 +41,12 @@ struct StateChange {
   static constexpr Details kTenants = 1 << 7;
   static constexpr Details kGroups = 1 << 8;
   static constexpr Details kNeeds = 1 << 9;
+  static constexpr Details kPreempted = 1 << 10;
 
   // The object's state after the entry, for the last three kinds.
   struct Status {
     uint8_t state = 0;  // the observed stored::VmState, a NodeState, or stored::Operation::State
+    uint8_t node_state = 0;  // of a VM: the NodeState of its node
     uint8_t operation_kind = 0;
     bool is_stopped = false;  // a VM's desired state
     bool is_blocked = false;  // an operation's, like the rest
@@ -72,7 +74,7 @@ inline constexpr size_t kKeptChanges = size_t{1} << 17;
 // Not thread-safe. Takes memory as it fills for the first time, 248 bytes a change.
 class ChangeFeed {
  public:
-  // CHECKs that `kept` is above 0. An entry has fewer changes than that.
+  // CHECKs that `kept` is above 0. An entry with more changes than that is forgotten at once.
   explicit ChangeFeed(size_t kept = kKeptChanges);
 
   // A change of the entry that is being applied; of a VM or node that just changed the latest one

@@ -167,7 +167,7 @@ class ClusterState {
   absl::Status SetGroupRules(absl::string_view name, absl::string_view rules);
   absl::Status SetQuota(absl::string_view tenant, absl::string_view quota);
   absl::Status SetPool(absl::string_view name, absl::string_view pool);  // none: it goes
-  void RemoveVm(const VmKey& key, const VmPlacement& placement);
+  void RemoveVm(const VmKey& key, const VmPlacement& placement, StateChange::Details why = 0);
   void RelabelVm(const VmKey& key, absl::string_view labels);
   void Record(const Command& command, const Outcome& outcome, absl::string_view details = {});
   void RecordOutcome(const RequestId& id, const Outcome& outcome);  // below level 1
@@ -246,6 +246,8 @@ class ClusterState {
   bool ReplaceRecord(uint32_t kind, uint64_t id,
                      const std::shared_ptr<const LifecycleRecord>& record);
   void PublishRecord(const stored::Record& before, const stored::Record& after);
+  void PublishVmStatus(const VmKey& key, const VmPlacement& vm);
+  void PublishVmsOn(NodeId node);
   void ShowNode(NodeId id);
   void HideNode(NodeId id);
   void AddVmRow(uint32_t slot, StateDigest& digest) const;

@@ -86,6 +86,26 @@ bool ClusterState::ReplaceRecord(uint32_t kind, uint64_t id, const SharedRecord&
   return true;
 }
 
+void ClusterState::PublishVmStatus(const VmKey& key, const VmPlacement& vm) {
+  const stored::Record* own =
+      lifecycle_->records().Find(RecordKind::kVm, static_cast<uint64_t>(vm.id));
+  const stored::VmState observed =
+      own != nullptr ? ObservedState(own->vm()) : ImplicitState(*lifecycle_, vm.node);
+  TellOfVm(StateChange::Kind::kVmStatus, key, vm, 0,
+           {.state = static_cast<uint8_t>(observed),
+            .node_state = static_cast<uint8_t>(StateOf(lifecycle_->node(vm.node))),
+            .is_stopped = own != nullptr && own->vm().stopped()});
+}
+
+void ClusterState::PublishVmsOn(NodeId node) {
+  std::string tenant;
+  for (const uint32_t slot : vms_.SlotsOn(node)) {
+    const Vm& vm = vms_.at(slot);
+    texts_.Read(vm.texts.tenant, tenant);
+    PublishVmStatus({tenant, vm.name.view()}, vm.placement);
+  }
+}
+
 void ClusterState::PublishRecord(const stored::Record& before, const stored::Record& after) {
   const auto publish_node = [&](uint64_t id) {
     const NodeId node{static_cast<uint32_t>(id)};
@@ -103,11 +123,7 @@ void ClusterState::PublishRecord(const stored::Record& before, const stored::Rec
          .status = StatusOf(after.operation())});
   } else if (after.has_vm()) {
     const VmKey key(after.vm().tenant(), after.vm().name());
-    if (const std::optional<VmPlacement> vm = FindVm(key)) {
-      TellOfVm(StateChange::Kind::kVmStatus, key, *vm, 0,
-               {.state = static_cast<uint8_t>(ObservedState(after.vm())),
-                .is_stopped = after.vm().stopped()});
-    }
+    if (const std::optional<VmPlacement> vm = FindVm(key)) PublishVmStatus(key, *vm);
     publish_node(after.vm().migration().target());
   } else if (after.has_cluster()) {
     // Every listing of assignments has the owner IDs and the generations.
@@ -124,6 +140,9 @@ void ClusterState::PublishRecord(const stored::Record& before, const stored::Rec
     publish_node(std::max(before.hold().node(), after.hold().node()));
   } else if (VisiblePart(before.node()) != VisiblePart(after.node())) {
     publish_node(after.id());
+    // A tenant's watch gets no changes of nodes.
+    if (after.has_node() && StateOf(before.node()) != StateOf(after.node()))
+      PublishVmsOn(NodeId{static_cast<uint32_t>(after.id())});
     // Either can allow or forbid a start on any node.
     const bool ends_round = before.node().awaits_report()
                                 ? lifecycle_->index().awaiting_report.empty()

@@ -117,12 +117,13 @@ void ClusterState::InsertVm(const VmKey& key, const NewVm& vm, const VmPlacement
   TellOfVm(StateChange::Kind::kVm, key, placement, StateChange::kAdded);
 }
 
-void ClusterState::RemoveVm(const VmKey& key, const VmPlacement& placement) {
+void ClusterState::RemoveVm(const VmKey& key, const VmPlacement& placement,
+                            StateChange::Details why) {
   const uint32_t slot = SlotOf(key);
   CHECK(slot != VmTable::kNoSlot && vms_.at(slot).placement == placement) << "VM " << key.name;
   const DecodedVm decoded(placement.resources, NeedsAt(slot));
   const Claim claim = ledger_.Resolve(decoded.For(key.tenant, placement.until)).value();
-  TellOfVm(StateChange::Kind::kVmGone, key, placement);
+  TellOfVm(StateChange::Kind::kVmGone, key, placement, why);
   RemoveVmRow(slot);
   const VmTexts texts = vms_.at(slot).texts;
   vms_.Erase(slot);

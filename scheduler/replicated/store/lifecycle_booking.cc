@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "glog/logging.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/record_fields.h"
@@ -37,6 +38,14 @@ std::optional<Claim> ResolveHold(const stored::Hold& hold, SpecCache& specs,
   return *claim;
 }
 
+// Only the record decides, so a hold that was stored before level 8 is released as it was booked.
+bool ChargeSize(const stored::Hold& hold, int32_t sign, Transaction& transaction) {
+  return !hold.charges_size() ||
+         transaction.BookQuota(hold.tenant(),
+                               {.vcpu_milli = hold.vcpu_milli(), .memory_mib = hold.memory_mib()},
+                               sign);
+}
+
 // The size of an unknown guest is not booked, so nothing says how much its node has left.
 bool TakesNoVms(const stored::NodeRecord& node) {
   return !IsHealthy(node) || node.storage_lost() || !node.unknown_vms().empty();
@@ -62,6 +71,7 @@ bool BookHold(const stored::Hold& hold, SpecCache& specs, Transaction& transacti
   if (!IsBooked(hold)) return fleet.Contains(NodeId{hold.node()});
   const std::optional<Claim> claim = ResolveHold(hold, specs, transaction);
   if (!claim || !fleet.CanRestore(claim->demand, HoldingOf(hold))) return false;
+  if (!ChargeSize(hold, 1, transaction)) return false;
   transaction.Allocate(*claim, HoldingOf(hold));
   return true;
 }
@@ -69,6 +79,7 @@ bool BookHold(const stored::Hold& hold, SpecCache& specs, Transaction& transacti
 void ReleaseHold(const stored::Hold& hold, SpecCache& specs, Transaction& transaction) {
   if (!IsBooked(hold)) return;
   transaction.Release(ResolveHold(hold, specs, transaction).value(), HoldingOf(hold));
+  CHECK(ChargeSize(hold, -1, transaction));
 }
 
 NodeId FindLastNode(const Fleet& fleet, const stored::Disks& disks) {

@@ -92,6 +92,7 @@ struct Indexer {
     for (const stored::HostRecord::Template& each : host.templates()) {
       Count(index.offering_hosts, each.name());
       if (each.prepares()) Count(index.preparing_hosts, each.name());
+      if (!each.tenants().empty()) Count(index.restricting_hosts, each.name());
       if (each.releases()) List(index.releasing_hosts, each.name());
       for (const std::string& mac : each.literal_macs()) {
         const std::pair key(each.name(), mac);
@@ -226,10 +227,15 @@ const stored::Record& LifecycleTable::FindPolicy(stored::Policy::Kind kind,
 }
 
 // The default tenant is the operators' own, so only named tenants start with limits.
-stored::Policy LifecycleTable::TenantPolicy(absl::string_view tenant) const {
+stored::Policy LifecycleTable::DefaultTenantPolicy(absl::string_view tenant) const {
   stored::Policy policy;
   policy.set_max_priority(tenant.empty() ? INT32_MAX : 0);
   policy.set_max_pending(tenant.empty() ? settings_.max_pending() : kDefaultPendingPerTenant);
+  return policy;
+}
+
+stored::Policy LifecycleTable::TenantPolicy(absl::string_view tenant) const {
+  stored::Policy policy = DefaultTenantPolicy(tenant);
   policy.MergeFrom(FindPolicy(stored::Policy::TENANT, tenant).policy());
   return policy;
 }

@@ -50,6 +50,7 @@ struct LifecycleIndexes {
   int64_t hosts = 0;
   Counts offering_hosts{};                 // by template
   Counts preparing_hosts{};                // likewise
+  Counts restricting_hosts{};              // likewise: those that list its tenants
   IdIndex<std::string> releasing_hosts{};  // likewise
   // The number of hosts on which a template (first) has a literal MAC address (second).
   std::map<std::pair<std::string, std::string>, int64_t> literal_macs{};
@@ -159,6 +160,7 @@ class LifecycleTable {
   const Policy& default_policy() const;  // of VMs that name none
   const stored::Settings& settings() const { return settings_; }
   stored::Policy TenantPolicy(absl::string_view tenant) const;
+  stored::Policy DefaultTenantPolicy(absl::string_view tenant) const;  // without its record
 
   // Returns the operation of a pending VM, or 0. Does not allocate.
   uint64_t FindPending(const VmKey& key) const;
@@ -232,6 +234,10 @@ inline bool HasAgent(const stored::NodeRecord& node) { return node.incarnation()
 // Whether the node has an agent that reports the status of its host and guests.
 inline bool HasHostStatus(const LifecycleTable& table, NodeId node) {
   return HasAgent(table.node(node)) && table.Has(RecordKind::kHost, static_cast<uint32_t>(node));
+}
+// A VM without a record should run, and counts as running unless an agent has yet to report it.
+inline stored::VmState ImplicitState(const LifecycleTable& table, NodeId node) {
+  return HasAgent(table.node(node)) ? stored::VM_STARTING : stored::VM_RUNNING;
 }
 inline stored::VmState ObservedState(const stored::VmRecord& vm) {
   return IsMigrating(vm) ? stored::VM_MIGRATING : vm.observed();

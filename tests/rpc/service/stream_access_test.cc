@@ -57,8 +57,8 @@ TEST_F(StreamAccessTest, TokenRestrictedToATenantEndsOpenStreams) {
       WithToken(), [this] { SetTokenRole("tenant:red"); }, StatusCode::PERMISSION_DENIED));
 }
 
-TEST_F(StreamAccessTest, ExpiredCertificateEndsOpenStreams) {
-  constexpr StatusCode kWant = StatusCode::UNAUTHENTICATED;
+TEST_F(StreamAccessTest, ExpiredCertificateEndsOpenStreamsSoThatTheClientReconnects) {
+  constexpr StatusCode kWant = StatusCode::UNAVAILABLE;
   // On a busy machine, the first certificate can expire before the streams are open.
   EXPECT_TRUE(ExpectStreamsEnd(
                   WithCertificate("brief", "operator", 5), [] {}, kWant) ||

@@ -98,6 +98,12 @@ Call Resize(const std::string& vm, const Resources& size) {
   return call;
 }
 
+Call Patch(const std::string& vm, const VmPatch& patch) {
+  Call call = {.op = RequestOp::kPatchVm, .name = vm};
+  CHECK(EncodePatch(patch, call.body).ok());
+  return call;
+}
+
 Call Relabel(const std::string& vm) {
   Call call = {.op = RequestOp::kChangeVm, .name = vm};
   std::string labels;

@@ -72,6 +72,7 @@ Call AddGroup(const std::string& name, const GroupRule& rule);
 Call SetPool(const PoolSpec& pool);
 Call Place(const std::string& vm, const Wish& wish = {});  // by PlaceVms
 Call Resize(const std::string& vm, const Resources& size);
+Call Patch(const std::string& vm, const VmPatch& patch);
 Call Relabel(const std::string& vm);
 Call Adopt(const std::string& vm, const std::string& node);
 Call SetVmQuota(const std::string& tenant, uint64_t vms);

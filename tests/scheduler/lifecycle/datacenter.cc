@@ -17,6 +17,13 @@ constexpr int kHosts = 5;
 constexpr int kVmNames = 14;
 constexpr std::array kGroups = {"", "", "", "apart", "together", "budgeted"};
 
+// A VM with a GPU gives that up instead of taking the smallest size.
+Call Change(const ClusterState& state, const std::string& vm, uint32_t vcpus) {
+  const std::optional<VmPlacement> placed = state.FindVm({"", vm});
+  return vcpus == 1 && placed && placed->devices != 0 ? calls::Patch(vm, {.devices = DeviceWish{}})
+                                                      : calls::Resize(vm, Size(vcpus));
+}
+
 }  // namespace
 
 Datacenter::Datacenter(uint64_t seed) : random_(seed), hosts_(random_.Next()) {
@@ -139,7 +146,7 @@ Call Datacenter::Operate(const ClusterState& state) {
     case 8:
       return calls::Reserve(2, {.tenant = OneIn(2) ? "t" : "", .wait_seconds = 10});
     case 9:
-      return OneIn(12) ? AnyPlan(state) : calls::Resize(vm, Size(1U << random_.Below(3)));
+      return OneIn(12) ? AnyPlan(state) : Change(state, vm, 1U << random_.Below(3));
     case 10:
     case 11:
       return calls::Delete(vm);

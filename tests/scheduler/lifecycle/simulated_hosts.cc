@@ -6,6 +6,7 @@
 #include "glog/logging.h"
 #include "scheduler/model/cpu_features.h"
 #include "scheduler/replicated/format/entry_codec.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/records.pb.h"
 #include "scheduler/replicated/format/spec_codec.h"
 
@@ -134,6 +135,7 @@ stored::VmState SimulatedHosts::Execute(const std::string& name, Host& host,
           is_first_attempt() && !host.running.contains(vm) && may_start) {
         ++starts_[vm_name];
         host.sizes[vm] = assignment.vm.resources;
+        host.gpus[vm] = assignment.vm.devices;
         if (StoredNeeds(assignment.vm.resources, assignment.vm.needs).vm.huge_page_mib != 0)
           host.sizes[vm].memory_mib = 1;
         host.cpus[vm] = UsesBaselineCpu(vm_name) && !CpuOf(name).empty() ? "base" : CpuOf(name);
@@ -147,6 +149,7 @@ stored::VmState SimulatedHosts::Execute(const std::string& name, Host& host,
       if (is_first_attempt()) host.sending[vm] = assignment.peer;
       return host.sending.contains(vm) ? stored::VM_MIGRATING : stored::VM_FAILED;
     case Action::kReceive: {
+      host.gpus[vm] = assignment.vm.devices;
       // The target of a guest named "watched..." also reports during the transfer: its failure, as
       // any agent may, and its arrival, as an agent that has just restarted does.
       if (!vm_name.starts_with("watched")) return stored::VM_MIGRATING;
@@ -279,7 +282,34 @@ void SimulatedHosts::OnCommitted(raft::LogIndex index, absl::string_view entry) 
   }
 }
 
+void SimulatedHosts::CheckChangedVms(const ClusterState& state) const {
+  std::map<std::string, TenantAmounts> least;
+  std::string tenant;
+  for (uint32_t slot = state.vms().NextTaken(0); slot != VmTable::kNoSlot;
+       slot = state.vms().NextTaken(slot + 1)) {
+    const Vm& vm = state.vms().at(slot);
+    const auto id = static_cast<uint64_t>(vm.placement.id);
+    const auto host = hosts_.find(std::string(state.ledger().fleet().name(vm.placement.node)));
+    Resources running;
+    if (host != hosts_.end() && host->second.running.contains(id)) {
+      running = host->second.sizes.at(id);
+      if (const auto gpus = host->second.gpus.find(id); gpus != host->second.gpus.end())
+        CHECK_EQ(gpus->second & ~vm.placement.devices, 0) << vm.name.view() << " has lost a GPU";
+    }
+    state.texts().Read(vm.texts.tenant, tenant);
+    least[tenant].vcpu_milli += std::max(running.vcpu_milli, vm.placement.resources.vcpu_milli);
+    least[tenant].memory_mib += std::max(running.memory_mib, vm.placement.resources.memory_mib);
+  }
+  if (state.level() < kStorageLevel) return;
+  for (const auto& [name, amounts] : least) {
+    const TenantAmounts& used = state.ledger().tenants().Find(name)->used;
+    CHECK_LE(amounts.vcpu_milli, used.vcpu_milli) << "the quota of tenant " << name;
+    CHECK_LE(amounts.memory_mib, used.memory_mib) << "the quota of tenant " << name;
+  }
+}
+
 void SimulatedHosts::CheckBookings(const ClusterState& state) const {
+  CheckChangedVms(state);
   const Fleet& fleet = state.ledger().fleet();
   for (const auto& [name, host] : hosts_) {
     for (const auto& [vm, hold] : host.ended_shrinks) {

@@ -49,6 +49,7 @@ struct Host {
   std::map<uint64_t, std::string> running{};  // names by VM ID
   std::map<uint64_t, Resources> sizes{};      // by VM ID, as of each guest's start
   std::map<uint64_t, std::string> cpus{};     // likewise
+  std::map<uint64_t, uint16_t> gpus{};        // likewise, or as of its arrival
   std::set<uint64_t> departed{};              // VMs whose last guest here was migrated away
   uint64_t claimed_vm = 0;                    // reported as unknown, although it does not run here
   std::map<uint64_t, std::string> sending{};  // targets by VM ID
@@ -111,6 +112,11 @@ class SimulatedHosts {
   void AddLiteralMac(const std::string& host, const std::string& mac) {
     installed_.at(host).mutable_templates()->rbegin()->add_literal_macs(mac);
   }
+  // Likewise. The names must be sorted.
+  void PermitOnly(const std::string& host, const std::vector<std::string>& tenants) {
+    installed_.at(host).mutable_templates()->rbegin()->mutable_tenants()->Assign(tenants.begin(),
+                                                                                 tenants.end());
+  }
   void SetLowSpace(const std::string& host, const std::string& text) {
     installed_.at(host).set_low_space(text);
   }
@@ -145,8 +151,9 @@ class SimulatedHosts {
   // Delivers the responses in a committed entry.
   void OnCommitted(raft::LogIndex index, absl::string_view entry);
 
-  // CHECKs that each node has booked at least what its host runs, and that the hold of a shrink
-  // does not outlive its guest.
+  // CHECKs that each node has booked at least what its host runs, that no change has taken a
+  // guest's GPUs or its share of the quota, and that the hold of a shrink does not outlive its
+  // guest.
   void CheckBookings(const ClusterState& state) const;
 
   std::vector<std::string> HostsOf(const std::string& vm) const;
@@ -164,6 +171,7 @@ class SimulatedHosts {
   void List(const std::string& name, Host::Agent& agent, const PlacementStateMachine& replica);
   stored::VmState Execute(const std::string& name, Host& host, const Assignment& assignment);
   void AddStatus(const std::string& name, calls::Body& body);
+  void CheckChangedVms(const ClusterState& state) const;
   std::optional<Call> Reconcile(const std::string& name, Host& host);
 
   const bool is_slow_;

@@ -30,7 +30,8 @@ TestCluster::TestCluster(SimulatedHosts& hosts, const std::string& snapshot,
 void TestCluster::Set(size_t /*position*/, absl::string_view outcome) {
   const Outcome decoded = DecodeOutcome(outcome.substr(0, kOutcomeBytes)).value();
   reply_ = {.code = decoded.code,
-            .id = static_cast<uint64_t>(decoded.vm_id),
+            .id = decoded.created_id(),
+            .retry_seconds = decoded.retry_seconds(),
             .message = std::string(outcome.substr(kOutcomeBytes))};
 }
 

@@ -29,6 +29,7 @@ class TestCluster : private raft::OutcomeSink {
   struct Reply {
     OutcomeCode code = OutcomeCode::kOk;
     uint64_t id = 0;
+    uint32_t retry_seconds = 0;  // of a refusal
     std::string message{};
   };
 
@@ -50,6 +51,9 @@ class TestCluster : private raft::OutcomeSink {
   // Waits until nothing changes for longer than any backoff. CHECKs that this happens.
   void Settle();
   void Sleep(int seconds) { now_ += std::chrono::seconds(seconds); }  // nothing runs meanwhile
+
+  // Takes effect with the next entry.
+  void RaiseLevel(uint32_t level) { machine_.SetLevel({.raft = 1, .state_machine = level}); }
 
   // Replaces the leader by one that has only a snapshot of the state.
   void Elect() { Restart(Snapshot()); }

@@ -95,6 +95,7 @@ class Change(_message.Message):
     NODE_GONE: Change.Kind
     NODE_STATUS: Change.Kind
     OPERATION: Change.Kind
+    PREEMPTED: Change.Detail
     RESOURCES: Change.Detail
     TAINTS: Change.Detail
     TENANTS: Change.Detail
@@ -274,11 +275,12 @@ class GetTenantResponse(_message.Message):
     def __init__(self, *, tenant: _Optional[_Union[Tenant, _Mapping]] = ..., applied_index: _Optional[int] = ..., consistency: _Optional[_Union[Consistency, str]] = ...) -> None: ...
 
 class GetVmRequest(_message.Message):
-    __slots__ = ["consistency", "name", "tenant"]
+    __slots__ = ["consistency", "include_pending", "name", "tenant"]
     consistency: Consistency
+    include_pending: bool
     name: str
     tenant: str
-    def __init__(self, *, name: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., tenant: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, name: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., tenant: _Optional[str] = ..., include_pending: bool = ...) -> None: ...
 
 class GetVmResponse(_message.Message):
     __slots__ = ["applied_index", "consistency", "vm"]
@@ -367,14 +369,15 @@ class HostStatus(_message.Message):
     class Capability(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class Template(_message.Message):
-        __slots__ = ["literal_macs", "name", "outdated", "prepares", "problem", "releases"]
+        __slots__ = ["literal_macs", "name", "outdated", "prepares", "problem", "releases", "tenants"]
         literal_macs: _containers.RepeatedScalarFieldContainer[str]
         name: str
         outdated: bool
         prepares: bool
         problem: str
         releases: bool
-        def __init__(self, *, name: _Optional[str] = ..., prepares: bool = ..., releases: bool = ..., problem: _Optional[str] = ..., outdated: bool = ..., literal_macs: _Optional[_Iterable[str]] = ...) -> None: ...
+        tenants: _containers.RepeatedScalarFieldContainer[str]
+        def __init__(self, *, name: _Optional[str] = ..., prepares: bool = ..., releases: bool = ..., problem: _Optional[str] = ..., outdated: bool = ..., literal_macs: _Optional[_Iterable[str]] = ..., tenants: _Optional[_Iterable[str]] = ...) -> None: ...
     CAPABILITY_UNSPECIFIED: HostStatus.Capability
     HUGE_PAGES: HostStatus.Capability
     MAC_PREFIX: HostStatus.Capability

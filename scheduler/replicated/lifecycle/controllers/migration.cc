@@ -67,7 +67,7 @@ void Complete(Editor& editor, PlacedVmRecord& guest) {
   if (!is_cold && !local_state.empty()) guest.record.mutable_status()->set_local_state(local_state);
   if (migration.runs_at_source())
     WarnOfTwoCopies(editor, NodeId{source}, migration.operation(), guest.record);
-  if (const auto hold = MakeShrinkHold(guest, running); hold && !is_cold)
+  if (const auto hold = MakeShrinkHold(editor, guest, running); hold && !is_cold)
     editor.Put(editor.NextId(), *hold);
   Reassign(is_cold ? PowerState::kDown : PowerState::kRunning, guest.record);
   Update(editor, migration.operation(), [&](stored::Operation& operation) {

@@ -70,7 +70,9 @@ bool HasRunSinceBackup(const Editor& editor, const PlacedVmRecord& guest,
 
 // An agent reports all that it knows, whatever the feature level.
 stored::HostRecord ForLevel(const Editor& editor, stored::HostRecord host) {
-  if (editor.state().level() < kStorageLevel) host.clear_low_space();
+  if (editor.state().level() >= kStorageLevel) return host;
+  host.clear_low_space();
+  for (stored::HostRecord::Template& each : *host.mutable_templates()) each.clear_tenants();
   if (editor.state().level() >= kSafetyLevel) return host;
   for (stored::HostRecord::Template& each : *host.mutable_templates()) {
     each.clear_outdated();

@@ -130,7 +130,10 @@ void AwaitBoot(Editor& editor, uint64_t id) {
 
 bool FollowGuest(Editor& editor, PlacedVmRecord& guest, NodeId node, PowerState state) {
   const Demand demand = ClaimOf(editor, guest).demand;
-  if (!editor.fleet().CanAdopt(node, demand)) return false;
+  const Resources running = RunningSizeOf(editor, guest);
+  if (!editor.fleet().CanAdopt(node, demand) ||
+      (running != guest.vm.resources && !editor.fleet().CanAdopt(node, {.resources = running})))
+    return false;
   Holding holding = PickParts(editor.fleet().parts(Fleet::RowOf(node)), demand);
   holding.node = node;
   Relocate(editor, guest, holding,
@@ -140,6 +143,9 @@ bool FollowGuest(Editor& editor, PlacedVmRecord& guest, NodeId node, PowerState 
     guest.record.clear_stopped();
     state = PowerState::kRunning;
   }
+  if (const auto hold = MakeShrinkHold(editor, guest, running);
+      hold && state == PowerState::kRunning && HasAgent(editor.table().node(node)))
+    editor.Put(editor.NextId(), *hold);
   Reassign(state, guest.record);
   editor.Put(guest);
   ForgetUnknownGuest(editor, node, guest.id());

@@ -161,6 +161,7 @@ void AwaitReports(Editor& editor, uint64_t id) {
 Result PlaceOrEnqueue(Editor& editor, stored::Submission request) {
   if (Result bound = BindRequest(editor, request); !bound.ok()) return bound;
   if (Result valid = Validate(editor, request); !valid.ok()) return valid;
+  if (Result permitted = CheckTemplatePermitted(editor, request); !permitted.ok()) return permitted;
   if (Result possible = request.wait() ? CheckWholeQuota(editor, request) : Result{};
       !possible.ok())
     return possible;
@@ -171,8 +172,11 @@ Result PlaceOrEnqueue(Editor& editor, stored::Submission request) {
       (controller_state.HasEvents() || controller_state.agenda.HasAwake(Tier::kQueue) ||
        controller_state.queue.HasAwake(request.options().priority())))
     return {.id = Enqueue(editor, request)};
+  const VmId first_vm = editor.state().next_vm_id();
   const Attempt attempt = TryPlace(editor, request, Turn::kNew);
-  if (attempt.result.ok()) return {};
+  // An older replica would take the ID for that of an operation.
+  if (attempt.result.ok())
+    return {.first_vm = editor.state().level() >= kStorageLevel ? first_vm : kNoVm};
   std::optional<Nomination> nomination = TryPreempt(editor, request, attempt);
   if (!nomination && (!request.wait() || attempt.result.code == OutcomeCode::kPluginFailed)) {
     Result refusal = attempt.result;
@@ -225,7 +229,8 @@ Result AdoptGuest(Editor& editor, stored::Submission request) {
   // Its options were lost, so nothing says that its disks may go.
   if (!template_name.empty()) request.mutable_config()->set_keep_disks(true);
   if (Result valid = Validate(editor, request); !valid.ok()) return valid;
-  if (const std::string lack = FindLack(editor.table(), node, {.template_name = template_name});
+  if (const std::string lack = FindLack(
+          editor.table(), node, {.template_name = template_name, .tenant = request.tenant()});
       !lack.empty())
     return Refuse(OutcomeCode::kUnsuitable, editor.Describe(node), " ", lack);
   const Attempt attempt = TryPlace(editor, request, Turn::kNew);

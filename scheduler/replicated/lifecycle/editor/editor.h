@@ -51,7 +51,8 @@ struct Result {
   std::string message{};
   uint64_t id = 0;  // of the operation or incarnation; of several operations, the highest
   BatchStop batch_stop = BatchStop::kNone;
-  uint32_t retry_seconds = 0;  // of a submission's kNoFit: its cause should pass within this time
+  uint32_t retry_seconds = 0;  // as in Outcome
+  VmId first_vm = kNoVm;       // likewise
 
   bool ok() const { return code == OutcomeCode::kOk; }
 };
@@ -59,6 +60,13 @@ struct Result {
 template <class... Parts>
 Result Refuse(OutcomeCode code, const Parts&... message) {
   return {.code = code, .message = absl::StrCat(message...)};
+}
+
+// For a VM that is being migrated or preempted, which ends by itself.
+template <class... Parts>
+Result RefuseForNow(const Parts&... message) {
+  return {
+      .code = OutcomeCode::kUnsuitable, .message = absl::StrCat(message...), .retry_seconds = 5};
 }
 
 inline constexpr absl::string_view kInvalidTransition =

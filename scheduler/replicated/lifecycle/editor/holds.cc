@@ -121,7 +121,8 @@ Resources RunningSizeOf(const Editor& editor, const PlacedVmRecord& guest) {
   return size;
 }
 
-std::optional<stored::Hold> MakeShrinkHold(const PlacedVmRecord& guest, const Resources& running) {
+std::optional<stored::Hold> MakeShrinkHold(const Editor& editor, const PlacedVmRecord& guest,
+                                           const Resources& running) {
   Resources excess;
   for (const Dimension& each : kDimensions) {
     const uint32_t booked = guest.vm.resources.*each.amount;
@@ -136,6 +137,13 @@ std::optional<stored::Hold> MakeShrinkHold(const PlacedVmRecord& guest, const Re
   hold.set_tenant(guest.record.tenant());
   hold.set_name(guest.record.name());
   SetResources(excess, hold);
+  hold.set_charges_size(editor.state().level() >= kStorageLevel);
+  if (guest.vm.cells != 0 && guest.vm.needs != nullptr && guest.vm.needs->vm.cells != 0) {
+    hold.set_cells(guest.vm.cells);
+    // The hold's own amounts count. They may be 0, which no encoding allows.
+    EncodeNeeds({.vm = {.resources = running, .cells = guest.vm.needs->vm.cells}},
+                *hold.mutable_needs());
+  }
   return hold;
 }
 

@@ -8,7 +8,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "scheduler/operations/trial.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -24,14 +26,25 @@ uint32_t CapabilitiesToStart(const stored::GuestConfig& config) {
 }
 
 // A VM that has never run has no disks yet if its template has a prepare program.
-HostNeeds ComputeNeeds(const LifecycleTable& table, const std::string& template_name,
-                       const stored::GuestConfig& config) {
+template <class Record>
+HostNeeds ComputeNeeds(const LifecycleTable& table, const Record& vm) {
+  const std::string& template_name = vm.options().template_name();
+  const stored::GuestConfig& config = vm.config();
   const bool lacks_disks =
       config.never_ran() && table.index().preparing_hosts.contains(template_name);
   const bool has_policy = config.restart_policy() != stored::GuestConfig::ALWAYS;
   return {.template_name = template_name,
           .capabilities = CapabilitiesToStart(config) | (lacks_disks ? Host::PROGRAMS : 0) |
-                          (has_policy ? Host::RESTART_POLICY : 0)};
+                          (has_policy ? Host::RESTART_POLICY : 0),
+          .tenant = vm.tenant()};
+}
+
+absl::string_view SpellTenant(absl::string_view key) { return key.empty() ? kDefaultTenant : key; }
+
+bool Permits(const Host::Template& offered, absl::string_view tenant) {
+  return offered.tenants().empty() ||
+         std::binary_search(offered.tenants().begin(), offered.tenants().end(),
+                            SpellTenant(tenant));
 }
 
 std::string FindLackingTemplate(const Host& host, const HostNeeds& needs) {
@@ -41,6 +54,10 @@ std::string FindLackingTemplate(const Host& host, const HostNeeds& needs) {
     return host.more_templates() ? "" : absl::StrCat("lacks template \"", name, "\"");
   if (!found->problem().empty())
     return absl::StrCat("cannot use template \"", name, "\": ", found->problem());
+  if (needs.tenant && !Permits(*found, *needs.tenant)) {
+    return absl::StrCat("does not permit tenant \"", SpellTenant(*needs.tenant),
+                        "\" to use template \"", name, "\"");
+  }
   if ((needs.capabilities & Host::PROGRAMS) != 0 && !found->prepares())
     return absl::StrCat("lacks a prepare program for template \"", name, "\"");
   return "";
@@ -51,9 +68,9 @@ std::string FindLackingTemplate(const Host& host, const HostNeeds& needs) {
 HostNeeds NeedsOf(const LifecycleTable& table, const VmRef& vm) {
   HostNeeds needs;
   if (vm.record != nullptr) {
-    needs = ComputeNeeds(table, vm.record->options().template_name(), vm.record->config());
+    needs = ComputeNeeds(table, *vm.record);
   } else if (vm.submission != nullptr) {
-    needs = ComputeNeeds(table, vm.submission->options().template_name(), vm.submission->config());
+    needs = ComputeNeeds(table, *vm.submission);
   }
   if (vm.spec != nullptr && vm.spec->huge_page_mib != 0) needs.capabilities |= Host::HUGE_PAGES;
   return needs;
@@ -61,6 +78,12 @@ HostNeeds NeedsOf(const LifecycleTable& table, const VmRef& vm) {
 
 HostNeeds NeedsToStart(const stored::VmRecord& vm) {
   return {.capabilities = CapabilitiesToStart(vm.config())};
+}
+
+HostNeeds NeedsToRestart(const stored::VmRecord& vm) {
+  return {.template_name = vm.options().template_name(),
+          .capabilities = CapabilitiesToStart(vm.config()),
+          .tenant = vm.tenant()};
 }
 
 std::string FindLack(const LifecycleTable& table, NodeId node, const HostNeeds& needs) {
@@ -89,6 +112,23 @@ std::string FindObstacle(const LifecycleTable& table, NodeId node, const HostNee
              : FindLack(table, node, needs);
 }
 
+bool IsForbiddenEverywhere(const LifecycleTable& table, const stored::Submission& request) {
+  const std::string& name = request.options().template_name();
+  if (!table.index().restricting_hosts.contains(name)) return false;
+  bool is_permitted = false;
+  table.records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
+    if (!HasAgent(record.node())) return true;
+    const NodeId node{static_cast<uint32_t>(record.id())};
+    const Host& host = table.host(node);
+    const auto found = std::ranges::find(host.templates(), name, &Host::Template::name);
+    is_permitted = found != host.templates().end()
+                       ? Permits(*found, request.tenant())
+                       : host.more_templates() || !HasHostStatus(table, node);
+    return !is_permitted;
+  });
+  return !is_permitted;
+}
+
 bool IsLastResort(const LifecycleTable& table, NodeId node, const std::string& template_name) {
   return !HasAgent(table.node(node)) && table.index().offering_hosts.contains(template_name);
 }
@@ -111,9 +151,10 @@ std::string FindMacConflict(const LifecycleTable& table, const std::string& temp
   return "";
 }
 
-UnfitRows::Rows UnfitRows::Find(const LifecycleTable& table, const Fleet& fleet,
-                                const HostNeeds& needs) {
+UnfitRows::Rows UnfitRows::Find(const LifecycleTable& table, const Fleet& fleet, HostNeeds needs) {
   if (needs.empty() || (needs.capabilities == 0 && table.index().hosts == 0)) return nullptr;
+  // All tenants share one result unless a host tells them apart.
+  if (!table.index().restricting_hosts.contains(needs.template_name)) needs.tenant.reset();
   if (const auto cached = rows_.find(needs); cached != rows_.end()) return cached->second;
   if (rows_.size() >= kMaxCachedNeeds) rows_.clear();
   Bitmaps unfit;

@@ -1,11 +1,13 @@
-// Whether a node's agent can run a VM: it needs the VM's template and capabilities. Nodes whose
-// agents report neither may have any template, but have no capability.
+// Whether a node's agent can run a VM: it needs the VM's capabilities, and its template must permit
+// the VM's tenant. Nodes whose agents report no status may have any template, but have no
+// capability.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_HOST_FIT_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_HOST_FIT_H_
 
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +21,7 @@ namespace blixard::scheduler::lifecycle {
 struct HostNeeds {
   std::string template_name{};
   uint32_t capabilities = 0;  // of stored::HostRecord; PROGRAMS also asks for a prepare program
+  std::optional<std::string> tenant{};  // that the template must permit; empty: the default one
 
   bool empty() const { return template_name.empty() && capabilities == 0; }
   friend auto operator<=>(const HostNeeds&, const HostNeeds&) = default;
@@ -28,11 +31,16 @@ struct HostNeeds {
 HostNeeds NeedsOf(const LifecycleTable& table, const VmRef& vm);
 // The capabilities without which an agent would build the wrong guest.
 HostNeeds NeedsToStart(const stored::VmRecord& vm);
+// Those, and its template: a guest that is stopped without them could not start again.
+HostNeeds NeedsToRestart(const stored::VmRecord& vm);
 
 // Says what the node lacks, e.g. `lacks template "web"`. Empty if it fits.
 std::string FindLack(const LifecycleTable& table, NodeId node, const HostNeeds& needs);
 // The same, or that the node is unhealthy.
 std::string FindObstacle(const LifecycleTable& table, NodeId node, const HostNeeds& needs);
+
+// Whether some agents have the request's template, and none of them permits its tenant.
+bool IsForbiddenEverywhere(const LifecycleTable& table, const stored::Submission& request);
 
 // Whether the node has no agent, although some agent offers the template. Only an owner could start
 // the VM there.
@@ -55,7 +63,7 @@ class UnfitRows {
   // Null if all nodes fit. O(nodes) for new needs. The result is immutable and shared, since the
   // editor may clear the cache while a claim points to it.
   using Rows = std::shared_ptr<const Bitmaps>;
-  Rows Find(const LifecycleTable& table, const Fleet& fleet, const HostNeeds& needs);
+  Rows Find(const LifecycleTable& table, const Fleet& fleet, HostNeeds needs);
   void Clear() { rows_.clear(); }
 
  private:

@@ -32,11 +32,6 @@ enum class Action : uint8_t {
   kSend,
 };
 
-// A VM without a record should run, and counts as running unless an agent has yet to report it.
-inline stored::VmState ImplicitState(const LifecycleTable& table, NodeId node) {
-  return HasAgent(table.node(node)) ? stored::VM_STARTING : stored::VM_RUNNING;
-}
-
 // The VM's record, or the one that it implicitly has.
 stored::VmRecord RecordOf(const LifecycleTable& table, const VmKey& key, const VmPlacement& vm);
 

@@ -276,6 +276,16 @@ Attempt TryPlace(Editor& editor, const stored::Submission& request, Turn turn,
   return attempt;
 }
 
+Result CheckTemplatePermitted(const Editor& editor, const stored::Submission& request) {
+  if (!IsForbiddenEverywhere(editor.table(), request)) return {};
+  Result refusal =
+      Refuse(OutcomeCode::kNoFit, "no host permits tenant \"",
+             request.tenant().empty() ? kDefaultTenant : request.tenant(), "\" to use template \"",
+             request.options().template_name(), "\"; an operator can add it to the template");
+  refusal.retry_seconds = kTemplateScanSeconds;
+  return refusal;
+}
+
 Result BindRequest(const Editor& editor, stored::Submission& request) {
   const CommandContext& context = editor.context();
   const std::vector<NewVm> vms = ReadBatch(request.batch());

@@ -59,6 +59,10 @@ Attempt TryPlace(Editor& editor, const stored::Submission& request, Turn turn,
 // Validates the batch of a client's request, and qualifies the names of the tenant's own groups.
 Result BindRequest(const Editor& editor, stored::Submission& request);
 
+// Refuses a new request with kNoFit if no host permits its tenant to use its template. It should
+// neither wait, nor go to a node without an agent.
+Result CheckTemplatePermitted(const Editor& editor, const stored::Submission& request);
+
 }  // namespace blixard::scheduler::lifecycle
 
 #endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PLANNING_ATTEMPT_H_

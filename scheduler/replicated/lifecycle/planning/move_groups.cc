@@ -80,8 +80,7 @@ std::optional<Blocker> CheckStoppable(const Editor& editor, const PlacedVmRecord
   if (IsAtRest(record)) return std::nullopt;
   if (IsBlocked(record)) return BlockedBy(record, ExplainBlock(record));
   if (!HasAgent(editor.table().node(guest.vm.node))) return std::nullopt;
-  HostNeeds needs = NeedsToStart(record);
-  needs.template_name = record.options().template_name();
+  const HostNeeds needs = NeedsToRestart(record);
   if (needs.template_name.empty())
     return BlockedBy(record, "it has no template, so its node's agent cannot stop and start it");
   const std::string lack = FindLack(editor.table(), guest.vm.node, needs);
