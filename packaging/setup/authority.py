@@ -1,6 +1,7 @@
 """The CAs of a cluster. docs/security.md has the rules that their certificates follow."""
 import datetime
 import ipaddress
+from collections.abc import Iterable
 from pathlib import Path
 
 from cryptography import x509
@@ -90,15 +91,17 @@ class Authority:
         require(identify(self._certificate.public_key()) == identify(self._key.public_key()),
                 f"{key} is not the key of the first certificate in {certificate}")
 
-    def issue(self, stem: Path, name: str, alternative_name: x509.GeneralName) -> None:
+    def issue(self, stem: Path, name: str, alternative_name: x509.GeneralName, aliases: Iterable[str] = ()) -> None:
         """Writes STEM.key and STEM.pem if needed. A renewal keeps the key, so no reader sees a mismatched pair.
 
         A certificate inherits the alternative names of the one that it replaces, which may have been issued by hand.
+        It always has the DNS names in `aliases`.
         """
         certificate, key = stem.with_suffix(".pem"), stem.with_suffix(".key")
         if key.exists() and certificate.exists() and not self._renews:
             return
-        names = _read_alternative_names(certificate) or x509.SubjectAlternativeName([alternative_name])
+        inherited = _read_alternative_names(certificate) or [alternative_name]
+        names = x509.SubjectAlternativeName(dict.fromkeys([*inherited, *map(x509.DNSName, aliases)]))
         if not key.exists():
             certificate.unlink(missing_ok=True)
             _create_key(key)

@@ -10,6 +10,8 @@ from inventory import INVENTORY, Inventory, Machine
 from managed_files import ManagedFiles, SetupError, require, write_file, write_json
 
 AUTHORITIES = ("replicas", "clients", "migration")
+# A gRPC channel checks one name for all of its addresses. The CA tells clusters apart.
+SHARED_NAME = "replicas.blixard.internal"
 
 
 class ClusterDirectory:
@@ -69,7 +71,10 @@ class ClusterDirectory:
         contents = {"replicas.pem": self._replicas.pem}
         if machine.replica_id:
             packages.append("blixard")
-            self._replicas.issue(home / "replica", f"replica-{machine.replica_id}", address_name(machine.address))
+            # Clients ignore the common name of a certificate that has DNS names, so it is repeated among them.
+            common_name = f"replica-{machine.replica_id}"
+            self._replicas.issue(home / "replica", common_name, address_name(machine.address),
+                                 aliases=[common_name, SHARED_NAME])
             contents |= {"authorities.pem": self._replicas.pem + self._clients.pem,
                          "blixardd.conf": config_texts.replica_config(cluster, machine).encode()}
         if machine.fences:

@@ -2,14 +2,17 @@
 import os
 import re
 import shutil
+import signal
 import subprocess
 import tempfile
+import time
 from pathlib import Path
 
-from cluster import LARGE, ClusterTest, issue
+from cluster import LARGE, ClusterTest, eventually, issue
 
 PROTOS = "/usr/share/blixard/proto"
-SECTION = Path("docs/calling.md").read_text().split("### Create a VM in Go\n")[1].split("\n#")[0]
+SETUP = Path("packaging/setup/blixard-setup").absolute()
+SECTION = Path("docs/calling.md").read_text().split("### Submit a guest in Go\n")[1].split("\n#")[0]
 BLOCKS = dict(re.findall(r"^```(\w+)\n(.*?)^```$", SECTION, re.DOTALL | re.MULTILINE))
 
 
@@ -46,22 +49,74 @@ class GoClientTest(ClusterTest):
     def packages(self) -> str:
         return self.shell("go build ./... && go list -f '{{.ImportPath}} {{.Name}}' ./...")
 
-    def test_program_creates_a_vm_over_tls(self) -> None:
-        self.start_with_tls()
-        self.environment.update(BLIXARD_TLS_CA=str(self.ca), BLIXARD_TLS_CERT=f"{self.files}/client.pem",
-                                BLIXARD_TLS_KEY=f"{self.files}/client.key")
+    def start_site(self) -> None:
+        """Starts three replicas with the files of blixard-setup, and prepares the program for them."""
+        self.files = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        site = self.files / "site"
+        self.addresses = [self._reserve_address() for _ in range(3)]
+        machines = dict(zip("abc", self.addresses))
+        subprocess.run([SETUP, site, "--replica", *(f"{name}={address}" for name, address in machines.items())],
+                       env={"HOME": str(self.files), "PATH": os.defpath}, check=True, capture_output=True)
+        self.replicas = {}
+        for name, address in machines.items():
+            self.replicas[address] = self.enterContext(subprocess.Popen([
+                os.environ["BLIXARDD"], "serve", f"--config={site}/machines/{name}/blixardd.conf", "--reuse-port",
+                f"--data-dir={self.files / name}", "--fence-command=/bin/false", "--log-level=error"]))
+            self.addCleanup(self.replicas[address].kill)
+        credentials = {"tls_ca": f"{site}/ca/replicas.pem", "tls_cert": f"{site}/operator.pem",
+                       "tls_key": f"{site}/operator.key"}
+        self.environment.update({f"BLIXARD_{name.upper()}": path for name, path in credentials.items()})
+        self.client = self.connect(None, **credentials)
+        eventually(lambda: self.client.get_feature_level() >= 5)
         (self.app / "main.go").write_text(BLOCKS["go"])
-        self.assertEqual(self.shell("gofmt -d main.go"), "")
-        script = BLOCKS["sh"].replace(PROTOS, str(self.protos)).replace("10.0.0.1:7000", self.addresses[0])
-        self.assertIn(self.addresses[0], script)
-        self.assertIn("no node fits", self.shell(script, code=1))
+        self.script = BLOCKS["sh"].replace(PROTOS, str(self.protos))
+        for i, address in enumerate(self.addresses, 1):
+            self.assertIn(f"10.0.0.{i}:7000", self.script)
+            self.script = self.script.replace(f"10.0.0.{i}:7000", address)
+        self.assertIn("no node fits", self.shell(self.script, code=1))
+        self.shell("go build -o program")
+        self.client.register_node(name="n", capacity=LARGE)
 
-        self.client.register_node(name="a", capacity=LARGE)
+    def start_program(self) -> subprocess.Popen[str]:
+        """It ends at the first call that fails."""
+        command = self.script.splitlines()[-1].replace("go run .", "exec ./program")
+        program = self.enterContext(subprocess.Popen(["bash", "-c", command], cwd=self.app, env=self.environment,
+                                                     stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
+        self.addCleanup(program.kill)
+        return program
+
+    def await_submission(self, program: subprocess.Popen[str]) -> None:
+        eventually(lambda: program.poll() is not None or list(self.client.list_vms()))
+
+    def finish(self, program: subprocess.Popen[str]) -> None:
+        self.await_submission(program)
+        if program.poll() is None:
+            self.client.confirm_step(name="web")  # the node has no agent
+        self.assertEqual((program.communicate(timeout=60)[0], program.returncode), ("web runs on n\n", 0))
+        [vm] = self.client.list_vms()
+        self.assertEqual((vm.status.options.template_name, vm.resources.memory_mib), ("debian", 4096))
+
+    def test_program_verifies_the_replicas(self) -> None:
+        self.start_site()
+        self.assertEqual(self.shell("gofmt -d main.go"), "")
         issue(self.files, "other", "IP:127.0.0.1")
-        self.assertIn("unknown authority", self.shell(script, code=1, BLIXARD_TLS_CA=f"{self.files}/other-ca.pem"))
-        self.assertEqual(self.shell(script), "web placed on a\n")
-        vm = self.client.get_vm(name="web")
-        self.assertEqual((vm.node_name, vm.resources.vcpu_milli, vm.resources.memory_mib), ("a", 2000, 4096))
+        self.assertIn("unknown authority", self.shell(self.script, code=1, BLIXARD_TLS_CA=f"{self.files}/other-ca.pem"))
+
+    def test_no_read_fails_when_the_leader_is_killed(self) -> None:
+        self.start_site()
+        program = self.start_program()
+        self.await_submission(program)
+        self.kill(self.leader())
+        self.finish(program)
+
+    def test_write_in_flight_does_not_fail_when_the_leader_is_killed(self) -> None:
+        self.start_site()
+        leader = self.leader()
+        self.replicas[leader].send_signal(signal.SIGSTOP)
+        program = self.start_program()
+        time.sleep(0.3)  # a follower forwards the write meanwhile, unless the machine is busy
+        self.kill(leader)
+        self.finish(program)
 
     def test_all_files_compile_as_one_package(self) -> None:
         self.generate()

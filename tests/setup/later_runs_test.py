@@ -95,6 +95,13 @@ class LaterRunsTest(WorkstationTest):
         self.generate("--remove c --replica c=127.0.0.3")
         self.assertIn("fence-command", self.config("c"))
 
+    def test_replicas_share_a_name_that_a_renewal_does_not_repeat(self) -> None:
+        for flags in "--machine a=127.0.0.1 b=localhost", "--renew":
+            self.generate(flags)
+            for machine, own in ("a", "IP Address:127.0.0.1, DNS:replica-1"), ("b", "DNS:localhost, DNS:replica-2"):
+                self.assertEqual(self.alternative_names(f"machines/{machine}/replica").splitlines()[1].strip(),
+                                 f"{own}, DNS:replicas.blixard.internal")
+
     def test_a_renewal_keeps_the_alternative_names(self) -> None:
         self.generate("--machine a=127.0.0.1")
         agent = self.alternative_names("machines/a/agent")
@@ -108,6 +115,7 @@ class LaterRunsTest(WorkstationTest):
         (self.machines / "a/agent.pem").write_text("damaged")
         self.generate("--renew")
         for stem, (names, certificate) in by_hand.items():
-            self.assertEqual(self.alternative_names(stem), names)
+            added = ", DNS:replica-1, DNS:replicas.blixard.internal" if stem.endswith("replica") else ""
+            self.assertEqual(self.alternative_names(stem), f"{names.rstrip()}{added}\n")
             self.assertNotEqual((self.prod / f"{stem}.pem").read_bytes(), certificate)
         self.assertEqual(self.alternative_names("machines/a/agent"), agent)
