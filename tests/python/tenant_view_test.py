@@ -135,5 +135,5 @@ class TenantViewTest(ClusterTest):
         self.assertEqual([(each.tenant, each.max_pending) for each in self.client.list_tenant_limits()],
                          [("trial", 10)])
         self.ctl("tenant set trial --max-pending 10000")
-        self.ctl("tenant set default --max-priority 0")  # it has no cap by default
+        self.ctl("tenant set default --max-pending 200000")  # it no longer follows the cluster's limit
         self.assertEqual([each.tenant for each in self.client.list_tenant_limits()], ["default"])

@@ -16,6 +16,8 @@ namespace {
 bool HasDefaultLimits(const LifecycleTable& table, const std::string& tenant,
                       const stored::Policy& policy) {
   const stored::Policy defaults = table.DefaultTenantPolicy(tenant);
+  // The default tenant's queue limit follows the cluster's setting only while it is unset.
+  if (tenant.empty() && policy.has_max_pending()) return false;
   return (!policy.has_max_priority() || policy.max_priority() == defaults.max_priority()) &&
          (!policy.has_max_pending() || policy.max_pending() == defaults.max_pending());
 }
