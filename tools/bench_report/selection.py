@@ -18,6 +18,7 @@ BEST_FIT = Measured("best fit", "best fit")
 BEST_MOVE = Measured("best single move", "best single move")
 LRU = Measured("LRU with a mutex", "mutex LRU")
 COPYING = Measured("without", "no checkpoints")
+NO_LOG = Measured("limit 0", "no kept log")
 LRU_HITS = Measured("LRU", "LRU")
 MIMALLOC = Measured("mimalloc 2.0", "mimalloc")
 UNPOOLED = Measured("without pools", "naive, counted")
@@ -115,6 +116,14 @@ TABLES = {
         Row("Catch-up: leader's RSS", "SQLite: catch-up, leader's peak memory", COPYING),
         Row("Member's RSS", "SQLite: catch-up, new member's peak memory", COPYING),
         Row("Write p99", "SQLite: catch-up, p99 of writes", COPYING),
+    ],
+    "lagging": [
+        Row("Joining: copies", "SQLite: copies for a new member at 4 MiB/s", NO_LOG),
+        Row("Final lag", "SQLite: that member's final lag", NO_LOG),
+        Row("Leader's RSS", "SQLite: leader's peak memory while it joins"),
+        Row("Returning: copies", "SQLite: copies after missing half the size", NO_LOG),
+        Row("Leader's RSS", "SQLite: leader's peak memory in that absence"),
+        Row("Healthy: leader's bytes written per byte", "SQLite: bytes written per byte, healthy member", NO_LOG),
     ],
     "memory": [
         POOL,
