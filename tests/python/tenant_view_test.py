@@ -1,5 +1,6 @@
 """What a tenant's client learns from a real replica. The tests speak for the agents."""
 import itertools
+import json
 from collections.abc import Iterable
 from typing import Any
 
@@ -127,6 +128,22 @@ class TenantViewTest(ClusterTest):
             self.assertEqual(retry(), [(first[0][0], ""), first[1]])
             self.submit(names[0])
             self.assertEqual(retry(), [(first[0][0], ""), first[1]])
+
+    def test_dry_run_lets_a_vm_grow_back_to_the_size_of_its_guest(self) -> None:
+        self.start(1)
+        self.join("a", [{"name": "t"}])
+        self.ctl("tenant set shop --vcpu 4")
+
+        def apply(vcpu: int, flags: str = "", *texts: str, code: int = 0) -> None:
+            vm = {"name": "web", "tenant": "shop", "template": "t", "vcpu": vcpu, "memory": 1}
+            self.ctl(f"apply -f - {flags}", *texts, code=code, stdin=json.dumps({"name": "app", "vms": [vm]}))
+
+        apply(4)
+        apply(1)
+        self.assertEqual(self.client.get_tenant(tenant="shop").used.vcpu_milli, 4000)
+        for flags in "--dry-run", "":
+            apply(5, flags, "quota", code=1)
+            apply(4, flags, "1 updated")
 
     def test_limits_that_equal_the_defaults_leave_no_record(self) -> None:
         self.start(1)

@@ -1,13 +1,16 @@
 #include "scheduler/replicated/leader/what_if.h"
 
 #include <algorithm>
+#include <cstdint>
 
+#include "glog/logging.h"
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/format/records.pb.h"
 #include "scheduler/replicated/lifecycle/editor/state_reader.h"
 #include "scheduler/replicated/lifecycle/planning/request_builder.h"
 #include "scheduler/replicated/lifecycle/planning/reservation_loan.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
+#include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::scheduler {
@@ -35,6 +38,13 @@ WhatIf::WhatIf(const PlacementPlanner& planner, const std::optional<VmKey>& with
   planner.CopyPolicyStateTo(state_);
   if (!vm) return;
   state_.RemoveVm(*without, {*vm, state_.specs().Find(left_out_->needs)});
+  // The VM may grow back into what its guest still has, on its node and in its tenant's quota.
+  const LifecycleTable& table = state_.lifecycle();
+  for (const uint64_t hold : IdsOf(table.index().shrinks_by_vm, static_cast<uint64_t>(vm->id))) {
+    CHECK(BookRecord(table.records().Find(RecordKind::kHold, hold), nullptr, state_.specs(),
+                     state_.engine().journal));
+    state_.ReplaceRecord(RecordKind::kHold, hold, nullptr);
+  }
 }
 
 WhatIf::~WhatIf() = default;
