@@ -39,6 +39,13 @@ class ProcessesTest(GroupTest):
         hit = set()
         if moment in (*COPY_MOMENTS, "feeding"):
             is_fed = self.miss_writes(victim)  # also in place of a copy, if it had not caught up since its last one
+            restarted = time.monotonic()
+
+            def got_the_log() -> bool:
+                """Neither a copy nor a new feed begins if an earlier feed goes on, or the leader has not compacted."""
+                # A read blocks, so it would spoil the timing of an early kill.
+                return is_fed() or (time.monotonic() > restarted + 3 and victim.ask("get hits").startswith("ok "))
+
         if moment == "any":
             time.sleep(0.2 * delay)
         elif moment == "feeding":
@@ -50,7 +57,7 @@ class ProcessesTest(GroupTest):
                 victim = self.find_leader(victim)
         elif moment in ("sending", "receiving"):
             receiver = victim
-            wait_until(lambda: "full" in receiver.unfinished_snapshots() or receiver.step == "install" or is_fed()
+            wait_until(lambda: "full" in receiver.unfinished_snapshots() or receiver.step == "install" or got_the_log()
                        or any("install ended" in line for line in receiver.log), "a transfer")
             time.sleep(0.02 * delay)
             if moment == "sending":
@@ -63,7 +70,7 @@ class ProcessesTest(GroupTest):
             wait_until(lambda: victim.process.poll() is not None, moment)
         else:
             victim.kill_at = ("install", 0.02 * delay)
-            wait_until(lambda: victim.process.poll() is not None or is_fed(), moment)
+            wait_until(lambda: victim.process.poll() is not None or got_the_log(), moment)
         self.assertEqual(victim.kill(), -9, "".join(victim.log))
         if victim.step == "sync" or "checkpoint" in victim.unfinished_snapshots():
             hit.add("checkpoint")
