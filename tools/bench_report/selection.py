@@ -31,7 +31,7 @@ COMMITS = [
     Row("Raft commits over TCP, 1 in flight", "Raft commits, TCP, 1 in flight", C_RAFT),
     Row("64 in flight", "Raft commits, TCP, 64 in flight", C_RAFT),
     Row("512 in flight", "Raft commits, TCP, 512 in flight", C_RAFT),
-    Row("Their CPU time", "Raft commits, TCP, 512 in flight, CPU per commit", C_RAFT),
+    Row("The machine's CPU time per commit", "Raft commits, TCP, 512 in flight, machine's CPU per commit", C_RAFT),
 ]
 POOL = Row("Fill a pooled request that owns strings", "pooled request with three strings and a vector", MIMALLOC)
 ALLOCATIONS = [
@@ -96,8 +96,11 @@ TABLES = {
     ],
     "raft": [
         *COMMITS,
-        Row("Their p99", "Raft commits, TCP, 512 in flight, p99", C_RAFT),
+        Row("The processes' CPU time", "Raft commits, TCP, 512 in flight, CPU per commit", C_RAFT),
+        Row("p99 at 512 in flight", "Raft commits, TCP, 512 in flight, p99", C_RAFT),
         Row("512 in flight", "Raft commits, TCP, 512 in flight", PREPACKED),
+        Row("64 in flight at a follower", "Raft commits, TCP, at a follower, 64 in flight",
+            Measured("at the leader", "at the leader")),
         Row("64 threads in `ProposeAndWait`", "Raft commits, TCP, 64 blocking callers", C_RAFT),
         Row("10,000 random arrivals/s, p50", "Raft commits, TCP, 10000 random arrivals/s, p50", C_RAFT),
         Row("Their p99", "Raft commits, TCP, 10000 random arrivals/s, p99", C_RAFT),
