@@ -1,4 +1,4 @@
-"""What a tenant's client learns from a real replica. The tests speak for the agents."""
+"""What a tenant's client learns from a real replica. The tests send the agents' reports."""
 import itertools
 import json
 from collections.abc import Iterable
