@@ -17,6 +17,7 @@
 #include "rpc/monitoring/unabsorbed_losses.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
+#include "scheduler/replicated/lifecycle/planning/next_step.h"
 #include "scheduler/replicated/store/node_failures.h"
 #include "scheduler/state/rule_violations.h"
 
@@ -24,6 +25,7 @@ namespace blixard::rpc {
 namespace {
 
 using scheduler::ClusterState;
+using scheduler::lifecycle::MassFailure;
 using v1::Problem;
 
 constexpr size_t kWorkPerLock = 1024;          // nodes, records or members
@@ -106,7 +108,8 @@ class ProblemScan {
  private:
   bool CheckCluster(const ClusterState& state) {
     const scheduler::Fleet& fleet = state.ledger().fleet();
-    if (HasMassFailure(state)) list_.Add(Problem::MASS_FAILURE);
+    mass_failure_ = MassFailure{HasMassFailure(state)};
+    if (mass_failure_ == MassFailure::kYes) list_.Add(Problem::MASS_FAILURE);
     AddReplicaNotes(state, list_);
     AddHeldRequests(state, list_);
     if (state.lifecycle().cluster().fencing_paused()) list_.Add(Problem::FENCING_PAUSED);
@@ -131,7 +134,8 @@ class ProblemScan {
     const scheduler::stored::NodeRecord& record = table.node(node);
     const auto id = static_cast<uint64_t>(node);
     if (index.silent.contains(id) && !IsEmptyInMaintenance(state.ledger().fleet(), table, node)) {
-      list_.Add(Problem::SILENT_NODE, name);
+      list_.Add(Problem::SILENT_NODE, name,
+                AdviseOnFailedHost(state.ledger().fleet(), table, node, mass_failure_));
       if (!record.quorum_wait().empty())
         list_.Add(Problem::FENCE_AWAITS_QUORUM, name, record.quorum_wait());
       if (!record.fence_error().empty())
@@ -224,6 +228,7 @@ class ProblemScan {
 
   ProblemList& list_;
   v1::ListProblemsResponse response_;
+  MassFailure mass_failure_ = MassFailure::kNo;
   uint64_t position_ = 0;
   std::string last_group_;
   size_t work_ = 0;

@@ -9,6 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
+#include "scheduler/replicated/lifecycle/planning/next_step.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/ownership.h"
 
@@ -55,9 +56,9 @@ void AddRestoreProblems(const scheduler::ClusterState& state, scheduler::NodeId 
       !record.fenced() && (record.awaits_report() || scheduler::IsOverdue(record));
   if (is_absent && scheduler::lifecycle::IsNodeUnconfirmed(table, node)) {
     list.Add(v1::Problem::UNCONFIRMED_NODE, name,
-             absl::StrCat("recorded with an agent, which does not report; start it, or once the "
-                          "host is off or runs no guest, run blixardctl node fence ",
-                          name));
+             absl::StrCat(
+                 "recorded with an agent, which does not report; start that if its host answers; ",
+                 AdviseOnFailedHost(fleet, table, node, scheduler::lifecycle::MassFailure::kNo)));
   }
   for (const uint64_t id : scheduler::IdsOf(table.index().unconfirmed_by_node, node)) {
     list.Add(v1::Problem::UNCONFIRMED_VM, table.vm(id).name(),

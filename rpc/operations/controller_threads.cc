@@ -35,12 +35,10 @@ ControllerThreads::ControllerThreads(const ServiceParts& parts, scheduler::Lifec
       balancer_(balancer),
       fence_(commands.fence),
       auditor_(auditor),
+      fencer_(kPollInterval, watchdog.Watch("the fence controller", [this] { FenceNext(); })),
       maintainer_(parts, driver, commands.maintenance, auditor, watchdog),
       balancing_(kPollInterval, watchdog.Watch("the balancer", [this] { Balance(); })),
-      reconciler_(kPollInterval, watchdog.Watch("the reconciler", [this] { Reconcile(); })) {
-  if (fence_.is_enabled())
-    fencer_.emplace(kPollInterval, watchdog.Watch("the fence controller", [this] { FenceNext(); }));
-}
+      reconciler_(kPollInterval, watchdog.Watch("the reconciler", [this] { Reconcile(); })) {}
 
 void ControllerThreads::Balance() {
   const std::optional<std::string> body = [this] {
@@ -108,7 +106,8 @@ void ControllerThreads::FenceNext() {
     return !state.lifecycle().index().silent.empty();
   };
   if (!parts_.planner.applied().Read(has_silent_node)) return;
-  SurveyReplicas();
+  SurveyReplicas();  // also for the advice to an operator who fences by hand
+  if (!fence_.is_enabled()) return;
   const auto target = driver_.NextToFence(std::chrono::steady_clock::now());
   if (!target.has_value()) return;
   LOG(WARNING) << "node " << target->node << " is silent; running "

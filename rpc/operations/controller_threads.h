@@ -59,7 +59,7 @@ class ControllerThreads {
   std::atomic<uint64_t> balancer_moves_{0};
   ReplicaSurvey survey_{parts_};  // used only by the fencer
   // Last, because they use the other members.
-  std::optional<RepeatingThread> fencer_;
+  RepeatingThread fencer_;
   Maintainer maintainer_;
   RepeatingThread balancing_;
   RepeatingThread reconciler_;

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -28,6 +29,7 @@
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/leader/maintenance_driver.h"
 #include "scheduler/replicated/leader/sandbox.h"
+#include "scheduler/replicated/store/node_failures.h"
 #include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
@@ -105,6 +107,29 @@ void AddLosses(const Sandbox& sandbox, std::vector<scheduler::DomainLoss> losses
       vm.set_reason(static_cast<v1::Reason>(blocked.misfit));
       vm.set_message(blocked.message);
     }
+  }
+}
+
+void AddMassFailures(const scheduler::PlannedState& state, absl::string_view label,
+                     v1::CheckCapacityResponse& response) {
+  const scheduler::Fleet& fleet = state.ledger().fleet();
+  const scheduler::LifecycleTable& table = state.lifecycle();
+  std::map<absl::string_view, int64_t> agents_by_domain;
+  for (size_t row = 0; row < fleet.rows(); ++row) {
+    const scheduler::NodeId node = scheduler::Fleet::IdOfRow(row);
+    if (!fleet.Contains(node) || !scheduler::HasAgent(table.node(node)) ||
+        scheduler::IsUnavailable(table.node(node)) || IsEmptyInMaintenance(fleet, table, node))
+      continue;
+    const auto domain = label.empty() ? fleet.name(node) : fleet.attributes(row).FindLabel(label);
+    if (domain) ++agents_by_domain[*domain];
+  }
+  const scheduler::NodeFailures now = CountNodeFailures(fleet, table, state.time().value);
+  for (const auto& [domain, agents] : agents_by_domain) {
+    scheduler::NodeFailures then = now;
+    then.overdue += agents;
+    if (then.IsMassFailure(table.settings()) &&
+        response.mass_failures_size() < int{kMaxShownLosses})
+      response.add_mass_failures(ValidText(domain));
   }
 }
 
@@ -206,6 +231,7 @@ grpc::Status Plan(const scheduler::PlacementPlanner& planner, const CallContext&
   if (!losses.ok()) return ToGrpcStatus(losses.status());
   response.set_applied_index(sandbox.applied_index().value);
   AddLosses(sandbox, *std::move(losses), response);
+  AddMassFailures(sandbox.state(), request.label(), response);
   return grpc::Status::OK;
 }
 

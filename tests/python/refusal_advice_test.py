@@ -23,9 +23,9 @@ class RefusalAdviceTest(ClusterTest):
         self.start(1)
         self.client.register_node(name="a", capacity=LARGE)
         self.client.create_vm(name="v", resources=SMALL)
-        self.assertNotIn("--fallback lets", self.ctl("node drain absent", code=1))
+        self.assertNotIn("--fallback", self.ctl("node drain absent", code=1))
         for flags in "--dry-run", "":
-            self.ctl(f"node drain a {flags}", "--fallback lets", code=1)
+            self.ctl(f"node drain a {flags}", "node drain a --fallback stop", code=1)
 
     def test_refused_removal_of_a_group_is_called_a_removal(self) -> None:
         self.start(1)

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
@@ -22,6 +23,7 @@
 #include "rpc/cli/operation/operation_text.h"
 #include "rpc/cli/targets.h"
 #include "rpc/cli/text_output.h"
+#include "rpc/client/membership_client.h"
 #include "rpc/client/preconditions.h"
 #include "rpc/client/vm_name.h"
 #include "rpc/proto/operations.pb.h"
@@ -45,6 +47,42 @@ std::string NameNodes(const std::vector<std::string>& names) {
   return names.size() == 1 ? "node " + names[0] : fmt::format("{} nodes", names.size());
 }
 
+// A drained host is about to be powered off, and a cordoned one may be. A caller who may not list
+// the replicas or nodes gets no warning.
+void WarnIfQuorumIsAtStake(const std::vector<std::string>& drained, const CommandContext& context) {
+  const auto hosts = ListReplicaHosts(context);
+  if (!hosts.ok()) return;
+  std::set<std::string> drained_replicas;
+  std::set<std::string> cordoned_replicas;
+  for (const v1::Node& host : hosts->nodes()) {
+    const auto& labels = host.traits().labels();
+    if (!labels.contains(kReplicaLabel)) continue;  // an old server ignores the selector
+    const std::string& replica = labels.at(kReplicaLabel);
+    if (std::ranges::count(drained, host.name()) > 0) drained_replicas.insert(replica);
+    if (host.traits().cordoned()) cordoned_replicas.insert(replica);
+  }
+  if (drained_replicas.empty()) return;
+  const auto all =
+      MembershipClient(context.endpoints, absl::Seconds(context.timeout_s), context.tls).List();
+  if (!all.ok()) return;
+  int voters = 0;
+  int remaining = 0;
+  bool drains_voter = false;
+  for (const v1::Member& member : all->members()) {
+    if (member.role() != v1::MEMBER_ROLE_VOTER) continue;
+    const std::string id = std::to_string(member.replica_id());
+    ++voters;
+    drains_voter |= drained_replicas.contains(id);
+    remaining += (member.leads() || member.active()) && !member.lost_data() &&
+                 !drained_replicas.contains(id) && !cordoned_replicas.contains(id);
+  }
+  if (!drains_voter || 2 * remaining > voters) return;
+  PrintWarning(
+      fmt::format("powering off {} would cost the quorum: only {} of {} voters are healthy and not "
+                  "on a drained or cordoned host; see blixardctl cluster health",
+                  NameNodes(drained), remaining, voters));
+}
+
 // A single node uses the older method, which every cluster has.
 absl::Status Drain(const MaintenanceFlags& flags, const CommandContext& context) {
   const auto run = [&](const auto& request) {
@@ -60,8 +98,8 @@ absl::Status Drain(const MaintenanceFlags& flags, const CommandContext& context)
   several.mutable_preconditions()->Assign(flags.preconditions.begin(), flags.preconditions.end());
   several.mutable_names()->Assign(flags.names.begin(), flags.names.end());
   absl::Status status = flags.names.size() == 1 ? run(one) : run(several);
-  if (IsBlockedError(status) && flags.fallback == v1::EVICTION_STRATEGY_MIGRATE && !context.json())
-    PrintWarning("--fallback lets a drain restart or stop the VMs that cannot migrate");
+  if (status.ok() || absl::IsFailedPrecondition(status))
+    WarnIfQuorumIsAtStake(flags.names, context);
   return status;
 }
 
@@ -168,6 +206,8 @@ absl::Status Fence(const MaintenanceFlags& flags, const CommandContext& context)
   }
   if (!flags.run.dry_run && flags.confirmation.IsWanted()) {
     if (absl::Status wanted = ConfirmFence(flags, nodes, context); !wanted.ok()) return wanted;
+  } else {
+    PrintWarning("node fence cuts no power; the VMs of a host that is still on will run twice");
   }
   if (!flags.run.dry_run && !flags.force) {
     if (absl::Status silent = AwaitSilence(flags.names, context); !silent.ok()) return silent;
@@ -251,7 +291,8 @@ void AddNodeLifecycle(CLI::App& node, CommandContext& context) {
       add("drain", "Cordon nodes and migrate their VMs away",
           "Up to 500 nodes are planned together, so no VM moves to another of them. "
           "Waits, and exits with code 0 once no VM runs on them. If the drain is blocked or a step "
-          "awaits confirmation, names the VM and exits with code 1 while the drain stays active.");
+          "awaits confirmation, names the VM and exits with code 1 while the drain stays active. "
+          "Warns if powering off the hosts would cost the quorum.");
   AddFallbackFlag(drain, flags->fallback);
   flags->run.AddAll(drain);
   RunForEach(drain, flags, context, Drain, together);

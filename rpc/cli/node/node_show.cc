@@ -199,6 +199,12 @@ absl::Status ListNodes(const NodeShowFlags& flags, const CommandContext& context
 
 }  // namespace
 
+absl::StatusOr<v1::ListNodesResponse> ListReplicaHosts(const CommandContext& context) {
+  v1::ListNodesRequest request;
+  AddExpressions({kReplicaLabel}, request.mutable_labels()).IgnoreError();
+  return AskForAll(context, request);
+}
+
 void AddNodeGet(CLI::App& node, CommandContext& context) {
   auto flags = std::make_shared<NodeShowFlags>();
   CLI::App& get = *node.add_subcommand("get", "Show a node, with its usage per NUMA cell and GPU");

@@ -19,6 +19,10 @@ absl::StatusOr<v1::GetNodeResponse> FindNode(
     const CommandContext& context, const std::string& name,
     v1::Consistency consistency = v1::CONSISTENCY_LINEARIZABLE);
 
+// Marks a node whose host runs a replica. The value is the replica's ID.
+inline constexpr char kReplicaLabel[] = "blixard/replica";
+absl::StatusOr<v1::ListNodesResponse> ListReplicaHosts(const CommandContext& context);
+
 // "vCPU x4, memory x1.5". Omits ratios of 1.
 std::string DescribeOvercommit(const v1::Overcommit& overcommit);
 

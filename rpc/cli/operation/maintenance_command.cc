@@ -10,6 +10,7 @@
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/node/node_lifecycle.h"
+#include "rpc/cli/node/node_show.h"
 #include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/text_output.h"
 
@@ -31,9 +32,7 @@ struct RolloutFlags {
 };
 
 absl::Status WarnOfUnlabelledReplicas(const CommandContext& context) {
-  v1::ListNodesRequest request;
-  AddExpressions({"blixard/replica"}, request.mutable_labels()).IgnoreError();
-  const auto hosts = AskForAll(context, request);
+  const auto hosts = ListReplicaHosts(context);
   if (hosts.ok() && hosts->nodes().empty()) {
     PrintWarning(
         "no node has the label blixard/replica=ID; set it on any host of a replica to protect the "

@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
@@ -31,7 +30,6 @@ using Until = RunFlags::Until;
 constexpr absl::Duration kPollInterval = absl::Milliseconds(200);
 // The leader needs a moment to notice that a blocker is gone.
 constexpr int kPollsUntilBlocked = 4;
-constexpr char kBlockedPayload[] = "blixardctl/blocked";
 
 bool IsFinished(const v1::Operation& operation) {
   return operation.state() >= v1::Operation::SUCCEEDED;
@@ -195,12 +193,6 @@ absl::Status UnfinishedError(const v1::Operation& operation, const char* why) {
                   operation.id(), why));
 }
 
-// Leaves OK as it is.
-absl::Status MarkBlocked(absl::Status status) {
-  status.SetPayload(kBlockedPayload, absl::Cord());
-  return status;
-}
-
 absl::Status ResultOf(const v1::Operation& operation) {
   if (operation.state() == v1::Operation::SUCCEEDED) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
@@ -244,7 +236,7 @@ absl::Status FollowOperation(const CommandContext& context, const RunFlags& flag
                              v1::OperationResponse& response, const std::string& tenant) {
   if (response.has_no_fit()) return absl::NotFoundError(response.no_fit());
   if (OperationsOf(response).empty() || until == Until::kStarted) return absl::OkStatus();
-  if (flags.dry_run) return MarkBlocked(ResultOf(DecidingOperation(response)));
+  if (flags.dry_run) return ResultOf(DecidingOperation(response));
   if (flags.no_wait) return Refresh(context, tenant, response);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(flags.max_seconds);
   OperationProgress progress;
@@ -265,7 +257,7 @@ absl::Status FollowOperation(const CommandContext& context, const RunFlags& flag
       return absl::OkStatus();
     stuck_polls = IsStuck(response) ? stuck_polls + 1 : 0;
     if (until != Until::kFinished && stuck_polls >= kPollsUntilBlocked)
-      return MarkBlocked(UnfinishedError(operation, "is blocked"));
+      return UnfinishedError(operation, "is blocked");
     if (flags.max_seconds > 0 && std::chrono::steady_clock::now() >= deadline) {
       return UnfinishedError(operation, "did not finish within --max-seconds");
     }
@@ -276,10 +268,6 @@ absl::Status FollowOperation(const CommandContext& context, const RunFlags& flag
       return sent;
     }
   }
-}
-
-bool IsBlockedError(const absl::Status& status) {
-  return status.GetPayload(kBlockedPayload).has_value();
 }
 
 void PrintResult(const RunFlags& flags, const std::string& done,

@@ -63,9 +63,6 @@ absl::Status FollowOperation(const CommandContext& context, const RunFlags& flag
                              RunFlags::Until until, v1::OperationResponse& response,
                              const std::string& tenant = "");
 
-// Whether FollowOperation has failed because the operation is blocked, or in a dry run would be.
-bool IsBlockedError(const absl::Status& status);
-
 // The text form of a response. `done` describes a write that has neither steps nor an operation.
 void PrintResult(const RunFlags& flags, const std::string& done,
                  const v1::OperationResponse& response);

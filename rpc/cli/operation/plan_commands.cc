@@ -182,6 +182,11 @@ void PrintLosses(const std::string& kind, const v1::CheckCapacityResponse& check
     PrintLine(fmt::format("the cluster can absorb the loss of any one {} ({} checked)", kind,
                           checked.domains()));
   }
+  for (const std::string& domain : checked.mass_failures()) {
+    PrintLine(fmt::format(
+        "losing {} {} would be a mass failure: its VMs would wait for you to fence its hosts", kind,
+        domain));
+  }
 }
 
 absl::Status CheckCapacity(const CapacityFlags& flags, const CommandContext& context) {
@@ -240,7 +245,7 @@ void AddClusterCapacity(CLI::App& cluster, CommandContext& context) {
   flags->reads.AddTo(command);
   command.footer(
       "Changes nothing. Lists the VMs that would be left over, and exits with code 1 if there are "
-      "any.\n\n"
+      "any. Also names the losses that would be a mass failure, which waits for an operator.\n\n"
       "Example:\n  blixardctl cluster capacity --lose rack");
   RunStep(command, flags, context, CheckCapacity);
 }

@@ -7,6 +7,7 @@
 
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/commands/preconditions.h"
+#include "scheduler/replicated/format/short_text.h"
 #include "scheduler/replicated/lifecycle/controllers/controllers.h"
 #include "scheduler/replicated/store/record_fields.h"
 
@@ -168,8 +169,7 @@ Result Run(const lifecycle::CommandContext& context, size_t max_bytes) {
   if (result.batch_stop != BatchStop::kNone)
     decision.set_node_id(static_cast<uint32_t>(result.batch_stop));
   if (!result.message.empty())
-    SetText(absl::string_view(result.message).substr(0, kMaxMessageBytes),
-            decision.mutable_message());
+    SetText(DropClauses(result.message, kMaxMessageBytes), decision.mutable_message());
   return result;
 }
 

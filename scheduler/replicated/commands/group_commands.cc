@@ -13,6 +13,7 @@
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/lifecycle/planning/next_step.h"
 #include "scheduler/replicated/store/definitions.h"
 
 namespace blixard::scheduler::commands {
@@ -38,6 +39,12 @@ Result StoreGroup(Editor& editor, const std::string& name, absl::string_view rul
       HasPendingMember(editor, name))
     return Refuse(OutcomeCode::kNodeNotEmpty, "a pending VM or a reservation belongs to it");
   const absl::Status status = editor.SetGroup(name, rules);
+  if (absl::IsFailedPrecondition(status) && rules.empty()) {
+    const std::string step = lifecycle::AdviseOnMembers(editor, name);
+    if (!step.empty())
+      return Refuse(CodeOf(status), "cannot remove group \"", editor.request().name,
+                    "\" while it has VMs; ", step);
+  }
   if (status.ok() && rules.empty())
     editor.Erase(RecordKind::kPolicy, editor.table().FindPolicy(stored::Policy::GROUP, name).id());
   return {.code = CodeOf(status)};

@@ -19,6 +19,7 @@
 #include "scheduler/replicated/lifecycle/controllers/maintenance.h"
 #include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/planning/next_step.h"
 #include "scheduler/replicated/store/shown_node.h"
 
 namespace blixard::scheduler::commands {
@@ -129,7 +130,8 @@ Result RemoveNode(Editor& editor) {
   // Forgetting such a node would allow a second copy of a guest that it runs.
   if (OwesReport(editor.table().node(id)) || !editor.table().node(id).unknown_vms().empty())
     return Refuse(OutcomeCode::kNodeNotEmpty,
-                  "it may run unknown guests; stop them or fence the node");
+                  ExplainBlocker(editor, {.reason = "it may run unknown guests; stop them there",
+                                          .cause = lifecycle::FailedHost(id)}));
   if (const absl::Status allowed = lifecycle::CheckNotMaintained(editor, id); !allowed.ok())
     return Refuse(OutcomeCode::kNodeNotEmpty, allowed.message());
   if (editor.fleet().view(id).vm_count > 0) return {.code = OutcomeCode::kNodeNotEmpty};

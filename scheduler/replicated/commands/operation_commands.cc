@@ -113,6 +113,7 @@ Result Reconcile(Editor& editor) {
   for (const Body::Reconcile::QuorumWait& wait : reconcile.quorum_waits()) {
     stored::NodeRecord record = editor.table().node(NodeId{wait.node()});
     record.set_quorum_wait(wait.reason());
+    record.set_replica(wait.replica());
     if (HasAgent(record) && !editor.IsFull()) editor.Put(NodeId{wait.node()}, record);
   }
   for (const Body::Reconcile::Overload& overload : reconcile.overloads()) {

@@ -25,6 +25,7 @@
 #include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
+#include "scheduler/replicated/lifecycle/planning/next_step.h"
 
 namespace blixard::scheduler::commands {
 namespace {
@@ -406,9 +407,10 @@ Result MigrateVm(Editor& editor) {
       PlanMove(editor, {.moved_disks = request.disks_moved() ? guest.id() : 0}, guest, target);
   if (plugins.has_failed()) return Refuse(OutcomeCode::kPluginFailed, plugins.status().message());
   if (const std::optional<Blocker>& why = move_group.blocker) {
-    const std::string message = absl::StrCat(
-        "cannot migrate VM \"", why->vm, "\"",
-        why->vm == guest.record.name() ? "" : ", which affinity ties to it", ": ", why->reason);
+    const std::string message =
+        absl::StrCat("cannot migrate VM \"", why->vm, "\"",
+                     why->vm == guest.record.name() ? "" : ", which affinity ties to it", ": ",
+                     ExplainBlocker(editor, *why));
     return guest.record.has_migration() ? lifecycle::RefuseForNow(message)
                                         : Refuse(OutcomeCode::kUnsuitable, message);
   }

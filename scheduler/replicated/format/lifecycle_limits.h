@@ -36,6 +36,7 @@ inline constexpr size_t kMaxUnknownGuestBytes = size_t{12} << 10;  // that one n
 inline constexpr size_t kMaxInheritedOwners = 16;
 inline constexpr size_t kMaxAddressBytes = 1024;
 inline constexpr size_t kMaxStatusMessageBytes = 256;  // longer messages are truncated
+inline constexpr size_t kMaxReasonBytes = 2048;        // of an operation, with its next step
 inline constexpr size_t kMaxActiveOperations = 4096;   // migrations, drains and reservations
 inline constexpr size_t kMaxDeletions = 100'000;       // unfinished ones
 inline constexpr int64_t kMaxKeptDisks = 100'000;      // of one tenant

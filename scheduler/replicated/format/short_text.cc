@@ -1,5 +1,7 @@
 #include "scheduler/replicated/format/short_text.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 
 namespace blixard::scheduler {
@@ -14,6 +16,11 @@ std::string ShortenText(absl::string_view text, size_t max_bytes) {
   while (begin > 0 && is_continuation(begin)) --begin;
   while (end < text.size() && is_continuation(end)) ++end;
   return absl::StrCat(text.substr(0, begin), kGap, text.substr(end));
+}
+
+absl::string_view DropClauses(absl::string_view text, size_t max_bytes) {
+  if (text.size() <= max_bytes) return text;
+  return text.substr(0, std::min(text.rfind("; ", max_bytes), max_bytes));
 }
 
 }  // namespace blixard::scheduler

@@ -14,6 +14,9 @@ namespace blixard::scheduler {
 // `max_bytes` is at least 5.
 std::string ShortenText(absl::string_view text, size_t max_bytes = kMaxStatusMessageBytes);
 
+// Cuts the end, if possible before a "; ". A part of a command could name another VM or node.
+absl::string_view DropClauses(absl::string_view text, size_t max_bytes);
+
 }  // namespace blixard::scheduler
 
 #endif  // BLIXARD_SCHEDULER_REPLICATED_FORMAT_SHORT_TEXT_H_

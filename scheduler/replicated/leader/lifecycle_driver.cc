@@ -80,6 +80,23 @@ void FinishLeaseChange(const LifecycleTable& table, FailureDetector::Time now,
   change.set_seconds(table.settings().lease_seconds());
 }
 
+stored::NodeRecord::Replica CheckReplicaOfSilentHost(const ClusterState& state,
+                                                     const lifecycle::Replicas& replicas,
+                                                     NodeId node) {
+  const stored::NodeRecord& record = state.lifecycle().node(node);
+  if (state.level() < kStorageLevel || StateOf(record) != NodeState::kSilent)
+    return stored::NodeRecord::NOT_HEARD;
+  const Fleet& fleet = state.ledger().fleet();
+  const std::optional<absl::string_view> id = lifecycle::ReplicaOn(fleet, node);
+  if (!id) return stored::NodeRecord::NOT_HEARD;
+  if (replicas.empty()) return record.replica();  // as the previous leader has found it
+  const auto own = std::ranges::find(replicas, *id, &lifecycle::ReplicaHealth::id);
+  if (own == replicas.end() || !own->is_reachable) return stored::NodeRecord::NOT_HEARD;
+  return lifecycle::CheckQuorumToFence(fleet, state.lifecycle(), replicas, node).empty()
+             ? stored::NodeRecord::ANSWERS
+             : stored::NodeRecord::NEEDED;
+}
+
 }  // namespace
 
 absl::StatusOr<std::chrono::seconds> LifecycleDriver::Heartbeat(absl::string_view node,
@@ -259,7 +276,7 @@ void LifecycleDriver::ScanLeases(const ClusterState& state, Time now, Reconcile&
       verdict = {.is_silent = verdict.is_silent || (is_overdue && node.silent())};
     const bool keeps_refusal = is_overdue && node.has_refusal() && detector_.IsWarmingUp(now);
     if (!node.silent()) fence_times_.erase(NodeId{id});
-    if (state.level() >= kSafetyLevel) UpdateQuorumWait(record, reconcile);
+    if (state.level() >= kSafetyLevel) UpdateQuorumWait(state, record, reconcile);
     if (verdict.is_silent == node.silent() && verdict.is_unheard == node.unheard() &&
         (verdict.refusal != nullptr || keeps_refusal) == node.has_refusal() &&
         verdict.certificate_expiry == node.certificate_expiry())
@@ -279,15 +296,19 @@ void LifecycleDriver::ScanLeases(const ClusterState& state, Time now, Reconcile&
   });
 }
 
-void LifecycleDriver::UpdateQuorumWait(const stored::Record& node, Reconcile& reconcile) const {
+void LifecycleDriver::UpdateQuorumWait(const ClusterState& state, const stored::Record& node,
+                                       Reconcile& reconcile) const {
   const auto id = static_cast<uint32_t>(node.id());
   const auto found = fence_times_.find(NodeId{id});
   const std::string reason =
       found == fence_times_.end() || node.node().fenced() ? "" : found->second.quorum_wait;
-  if (reason == node.node().quorum_wait()) return;
+  const stored::NodeRecord::Replica replica =
+      CheckReplicaOfSilentHost(state, replicas_, NodeId{id});
+  if (reason == node.node().quorum_wait() && replica == node.node().replica()) return;
   Reconcile::QuorumWait& change = *reconcile.add_quorum_waits();
   change.set_node(id);
   change.set_reason(reason);
+  change.set_replica(replica);
 }
 
 // A doubt that is brief and concerns no overdue node is not worth a problem.

@@ -62,7 +62,8 @@ class LifecycleDriver {
   // after that proposal has ended. May wait for the planner. `unix_seconds` only dates problems.
   std::optional<std::string> Poll(Time now, int64_t unix_seconds = 0);
 
-  // Call it before NextToFence, which skips the hosts of replicas that the quorum needs.
+  // Call it while a replica's host is silent. Neither NextToFence nor the advice for the operator
+  // then powers off a host that the quorum needs.
   void SetReplicas(lifecycle::Replicas replicas);
 
   // Returns a node on which to run the fence command: one that has been silent for two leases, and
@@ -89,7 +90,8 @@ class LifecycleDriver {
   bool IsFencingPaused(const ClusterState& state) const;
   bool MayFence(const ClusterState& state, Time now) const;
   bool IsFenceDue(const ClusterState& state, NodeId node, Time now);
-  void UpdateQuorumWait(const stored::Record& node, Reconcile& reconcile) const;
+  void UpdateQuorumWait(const ClusterState& state, const stored::Record& node,
+                        Reconcile& reconcile) const;
   void ScanLeases(const ClusterState& state, Time now, Reconcile& reconcile);
   void UpdateReplicaNotes(const ClusterState& state, Time now, Reconcile& reconcile) const;
   stored::Doubt ToStored(const FailureDetector::Doubt& doubt, const stored::Doubt& previous) const;

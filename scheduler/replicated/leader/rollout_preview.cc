@@ -227,7 +227,7 @@ class RolloutPlayer {
       if (const auto guest = editor.FindPlacedVm({drain.blocked_tenant(), drain.blocked_vm()}))
         passing = FindPassingShortage(editor, id, *guest);
     });
-    return passing && passing->reason == drain.reason();
+    return passing && drain.reason().starts_with(passing->reason);
   }
 
   void ExplainStandstill() {

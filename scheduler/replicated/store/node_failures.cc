@@ -1,5 +1,6 @@
 #include "scheduler/replicated/store/node_failures.h"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace blixard::scheduler {
@@ -22,26 +23,36 @@ bool IsEmptyInMaintenance(const Fleet& fleet, const LifecycleTable& table, NodeI
          record.unknown_vms().empty() && !OwesReport(record);
 }
 
-bool HasMassFailure(const Fleet& fleet, const LifecycleTable& table, uint64_t now) {
+bool NodeFailures::IsMassFailure(const stored::Settings& settings) const {
+  const int64_t failed = overdue + recently_fenced;
+  return overdue > 0 && failed > 1 && failed * 100 > nodes * settings.mass_failure_percent();
+}
+
+NodeFailures CountNodeFailures(const Fleet& fleet, const LifecycleTable& table, uint64_t now) {
   const LifecycleIndexes& index = table.index();
-  int64_t nodes = index.agents;
-  int64_t failed = 0;
+  NodeFailures failures = {.nodes = index.agents};
   for (const auto* overdue : {&index.silent, &index.unheard}) {
     for (const uint64_t id : *overdue) {
       if (IsEmptyInMaintenance(fleet, table, NodeId{static_cast<uint32_t>(id)})) {
-        --nodes;
+        --failures.nodes;
       } else {
-        ++failed;
+        ++failures.overdue;
       }
     }
   }
-  if (failed == 0) return false;
   for (const uint64_t id : index.fenced) {
-    const bool is_recent = now < table.node(NodeId{static_cast<uint32_t>(id)}).recent_until();
-    failed += is_recent;
-    nodes += is_recent;
+    const uint64_t until = table.node(NodeId{static_cast<uint32_t>(id)}).recent_until();
+    if (now >= until) continue;
+    ++failures.recently_fenced;
+    ++failures.nodes;
+    failures.changes_at = std::min(failures.changes_at, until);
   }
-  return failed > 1 && failed * 100 > nodes * table.settings().mass_failure_percent();
+  return failures;
+}
+
+bool HasMassFailure(const Fleet& fleet, const LifecycleTable& table, uint64_t now) {
+  return (!table.index().silent.empty() || !table.index().unheard.empty()) &&
+         CountNodeFailures(fleet, table, now).IsMassFailure(table.settings());
 }
 
 }  // namespace blixard::scheduler

@@ -21,8 +21,19 @@ inline bool IsForGuest(const stored::Hold& hold) {
 // then be handed over or powered off, and its silence is no failure.
 bool IsEmptyInMaintenance(const Fleet& fleet, const LifecycleTable& table, NodeId node);
 
-// So many nodes are silent, unheard or recently fenced, that the fault is more likely in the
-// network, the agent or the control plane. `now` is log time. O(such nodes).
+struct NodeFailures {
+  int64_t nodes = 0;    // that have an agent, and whose loss would count
+  int64_t overdue = 0;  // silent or unheard
+  int64_t recently_fenced = 0;
+  uint64_t changes_at = UINT64_MAX;  // the log time at which a fence stops being recent
+
+  // So many nodes have failed that the fault is more likely in the network, the agent or the
+  // control plane.
+  bool IsMassFailure(const stored::Settings& settings) const;
+};
+// `now` is log time. O(failed nodes).
+NodeFailures CountNodeFailures(const Fleet& fleet, const LifecycleTable& table, uint64_t now);
+
 bool HasMassFailure(const Fleet& fleet, const LifecycleTable& table, uint64_t now);
 
 // Of an applied or a planned state.

@@ -131,7 +131,7 @@ expect 1 'VM "db-3" not found' vm get db-3
 expect 0 "db-3                     placed on west" \
   vm place db-1 db-2 db-3 --all --group db --vcpu 4 --memory-gib 8 --tolerate dedicated=db
 expect 0 "anti-affinity by zone" group list
-expect 1 "cannot remove group \"db\" while it has VMs; take them out of it first" group remove db
+expect 1 "cannot remove group \"db\" while it has VMs; to lift its rules from" group remove db
 expect 1 "placement group not found (requested: web)" vm create web --vcpu 1 --memory-gib 1 --group web
 expect 1 "node \"east\" not found" vm create web --vcpu 1 --memory-gib 1 --node east
 expect 2 'want KEY=VALUE, KEY!=VALUE' vm create web --vcpu 1 --memory-gib 1 --require "zone north"

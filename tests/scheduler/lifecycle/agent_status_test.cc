@@ -320,7 +320,7 @@ TEST_F(AgentStatusTest, ReleaseWaitsForTheFenceOfASilentHost) {
   hosts["a"].is_connected = false;
   const uint64_t id = Delete("web");
   Wait(kLease + 10);
-  ExpectBlocked(id, "web", "repair or fence");
+  ExpectBlocked(id, "web", "once its host is powered off, run blixardctl node fence a");
   PowerOffAndFence("a");
   Wait(5);
   EXPECT_THAT(hosts.releases("web"), ElementsAre("b"));

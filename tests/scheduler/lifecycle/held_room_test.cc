@@ -13,8 +13,9 @@ TEST_F(HeldRoomTest, NewVmsGetOnlyWhatASilentNodeLeaves) {
   Boot("lost", {.vcpus = 6, .node = "a"});
   Silence("a");
   EXPECT_EQ(CountFitting(1), 2U);
-  ExpectRefused(calls::Submit("new", {.vcpus = 3, .priority = 9}), OutcomeCode::kNoFit,
-                "node \"a\", which is silent; fence it");
+  ExpectRefused(
+      calls::Submit("new", {.vcpus = 3, .priority = 9}), OutcomeCode::kNoFit,
+      "node \"a\", which is silent; once its host is powered off, run blixardctl node fence a");
   ExpectRefused(calls::SubmitGang({"x", "y", "z"}, {}), OutcomeCode::kNoFit, "held");
   ExpectRefused(calls::Reserve(3, {.wait_seconds = 99}), OutcomeCode::kUnsuitable, "held-room");
   Boot("small", {});

@@ -149,7 +149,7 @@ TEST_F(RolloutRoomTest, WaitsNameTheSilentTargetOfALostVm) {
   PowerOffAndFence("b");
   Do(calls::Steer(Event::RESUME));
   Wait(5);
-  const std::string way_out = "node \"z\", which is silent; fence it";
+  const std::string way_out = "node \"z\", which is silent; once its host is powered off";
   EXPECT_THAT(Op(table().FindMaintenance()).reason(), testing::HasSubstr(way_out));
   ExpectRefused(calls::Submit("new"), OutcomeCode::kNoFit, way_out);
   PowerOffAndFence("z");

@@ -264,7 +264,7 @@ TEST_F(SmallClusterTest, BalancerMakesRoomWhileAMaintenanceAwaitsItsConfirmation
 
 TEST_F(SmallClusterTest, BalancerOnlyRecommendsRoomInThatMode) {
   ExpectBlocked(LoseTwin(Settings::RECOMMEND), "dns-1",
-                "vm explain, and make room with vm migrate");
+                "run blixardctl rebalance --goal load --apply");
   EXPECT_THAT(automation().balancer().status().plan->steps.at(0).reason,
               testing::HasSubstr(R"(recovery of VM "dns-1")"));
   EXPECT_EQ(hosts.transfers(), 0U);

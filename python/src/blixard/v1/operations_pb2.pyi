@@ -82,7 +82,7 @@ class CheckCapacityRequest(_message.Message):
     def __init__(self, *, consistency: _Optional[_Union[_placement_pb2.Consistency, str]] = ..., label: _Optional[str] = ...) -> None: ...
 
 class CheckCapacityResponse(_message.Message):
-    __slots__ = ["absorbed", "applied_index", "domains", "losses", "vms_without_agent"]
+    __slots__ = ["absorbed", "applied_index", "domains", "losses", "mass_failures", "vms_without_agent"]
     class LeftOverVm(_message.Message):
         __slots__ = ["message", "name", "reason", "tenant"]
         message: str
@@ -102,8 +102,9 @@ class CheckCapacityResponse(_message.Message):
     applied_index: int
     domains: int
     losses: _containers.RepeatedCompositeFieldContainer[CheckCapacityResponse.Loss]
+    mass_failures: _containers.RepeatedScalarFieldContainer[str]
     vms_without_agent: int
-    def __init__(self, *, applied_index: _Optional[int] = ..., domains: _Optional[int] = ..., absorbed: _Optional[int] = ..., losses: _Optional[_Iterable[_Union[CheckCapacityResponse.Loss, _Mapping]]] = ..., vms_without_agent: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, applied_index: _Optional[int] = ..., domains: _Optional[int] = ..., absorbed: _Optional[int] = ..., losses: _Optional[_Iterable[_Union[CheckCapacityResponse.Loss, _Mapping]]] = ..., vms_without_agent: _Optional[int] = ..., mass_failures: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ClusterSettings(_message.Message):
     __slots__ = ["balancer_min_gain", "balancer_mode", "balancer_rest_seconds", "default_policy", "failover_reserve_percent", "guest_boot_seconds", "host_settle_seconds", "lease_seconds", "load_aware_placement", "load_interval_seconds", "load_threshold_percent", "mac_prefix", "mass_failure_percent", "max_pending", "migration_timeout_seconds", "migrations_per_cluster", "migrations_per_node", "recoveries_per_minute", "recovery_hold_seconds", "restart_backoff_seconds"]

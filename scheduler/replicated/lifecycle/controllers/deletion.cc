@@ -11,6 +11,7 @@
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
 #include "scheduler/replicated/lifecycle/editor/blocker.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
@@ -123,7 +124,7 @@ void WarnOfChangedDisks(Editor& editor, uint64_t vm, const stored::GuestStatus& 
   }
 }
 
-void ShowWait(Editor& editor, uint64_t id, std::string reason, bool is_blocked) {
+void ShowWait(Editor& editor, uint64_t id, std::string reason, bool is_blocked, Cause cause = {}) {
   if (is_blocked) {
     ChangeDisks(editor, editor.table().operation(id).vm(),
                 [](stored::Disks& disks) { disks.set_quota_gib(BookedGibOf(disks)); });
@@ -133,7 +134,8 @@ void ShowWait(Editor& editor, uint64_t id, std::string reason, bool is_blocked) 
              Blocker{.tenant = operation.tenant(),
                      .vm = operation.subject(),
                      .reason = std::move(reason),
-                     .is_blocked = is_blocked});
+                     .is_blocked = is_blocked,
+                     .cause = std::move(cause)});
 }
 
 void Succeed(Editor& editor, uint64_t id, std::string result) {
@@ -178,9 +180,8 @@ bool AwaitNodes(Editor& editor, uint64_t id, uint64_t vm) {
     }
     ShowWait(editor, id,
              absl::StrCat("waiting for ", editor.Describe(node),
-                          is_release ? " to release its disks" : " to remove the guest",
-                          responds ? "" : "; repair or fence the node"),
-             !responds);
+                          is_release ? " to release its disks" : " to remove the guest"),
+             !responds, responds ? Cause{} : FailedHost(node));
     return true;
   }
   const NodeId stray = FindStrayCopy(table, vm);

@@ -11,6 +11,7 @@
 #include "scheduler/replicated/lifecycle/controllers/agreed_stops.h"
 #include "scheduler/replicated/lifecycle/controllers/evacuation.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
+#include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/controllers/parking.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
@@ -57,11 +58,6 @@ Obstacle Immovable(std::optional<Blocker> blocker) {
   return {.blocker = std::move(blocker), .is_immovable = lasts};
 }
 
-// A group that fits no node as a whole is reported as a violation of its rule.
-bool MayBeFragmentation(std::optional<Misfit> misfit) {
-  return misfit >= Misfit::kVcpu && misfit <= Misfit::kGroup;
-}
-
 // Another node than the held one might leave too little for the VMs that follow.
 MoveGroup PlanIntoHeldRoom(const Editor& editor, const MoveRules& rules,
                            const PlacedVmRecord& guest) {
@@ -88,7 +84,7 @@ Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest, cons
     Blocker blocker = WaitingFor(record, "a retry after ", record.failed_migrations(),
                                  " failed migration(s): ", record.message());
     blocker.is_blocked = keeps_failing && !has_fallback;
-    return {blocker};
+    return {blocker.is_blocked ? WithCause({Cause::kNoLiveMigration}, blocker) : blocker};
   }
   if (keeps_failing && has_fallback && rules.restarts_on == kNoNode)
     return Immovable(BlockedBy(record, "its migrations keep failing: ", record.message()));
@@ -106,9 +102,6 @@ Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest, cons
   if (move_group.blocker) {
     Obstacle obstacle = Immovable(move_group.blocker);
     obstacle.lacks_room = move_group.misfit.has_value();
-    if (obstacle.is_immovable && !has_fallback && MayBeFragmentation(move_group.misfit))
-      obstacle.blocker->reason +=
-          "; if free capacity is scattered, run rebalance --goal defragment --apply";
     return obstacle;
   }
   // No agent could start it there later, whereas staying costs a stopped VM nothing.
@@ -170,10 +163,10 @@ std::optional<Blocker> StopInPlace(Editor& editor, uint64_t id, PlacedVmRecord g
   if (!blocker && !IsDown(editor.table(), guest.record)) blocker = CheckSource(editor, guest);
   if (!blocker) blocker = CheckStoppable(editor, guest);
   if (!blocker) blocker = CheckBudgets(editor, guest);
-  if (!blocker && AwaitsRecovery(editor, guest))
-    blocker = BlockedBy(
-        guest.record,
-        "it is down with its node, and awaits its recovery; make room for it, or stop it");
+  if (!blocker && AwaitsRecovery(editor, guest)) {
+    blocker = BlockedBy(guest.record, "it is down with its node, and awaits its recovery");
+    if (cause) blocker->cause = cause->cause;
+  }
   if (!blocker) blocker = AwaitEarlierDrain(editor, id, guest);
   if (!blocker && cause) blocker = RequireAgreement(editor, id, guest, *cause);
   if (blocker) return blocker;

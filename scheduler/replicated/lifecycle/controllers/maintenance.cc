@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/lifecycle/controllers/drain.h"
+#include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/controllers/returned_hosts.h"
 #include "scheduler/replicated/lifecycle/editor/blocker.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"

@@ -224,7 +224,8 @@ Result ApplyMaintenanceEvent(Editor& editor, absl::string_view node,
         !set.ok())
       return set;
   } else if (event.kind() == MaintenanceEvent::CHECKED) {
-    if (!state.is_checked()) operation.set_last_error(event.message().substr(0, kMaxMessageBytes));
+    if (!state.is_checked())
+      operation.set_last_error(std::string(DropClauses(event.message(), kMaxReasonBytes)));
     if (!state.is_checked() && event.limits_stops() && operation.series() != 0)
       AgreeToStops(editor, event.stops(), state);
     state.set_is_checked(true);

@@ -381,8 +381,8 @@ std::optional<Blocker> CheckSource(const Editor& editor, const PlacedVmRecord& g
     return BlockedBy(record, editor.Describe(guest.vm.node),
                      " is unheard; see blixardctl cluster problems");
   if (table.node(guest.vm.node).silent()) {
-    return BlockedBy(record, editor.Describe(guest.vm.node),
-                     " is silent; fence it to restart its VMs elsewhere");
+    return WithCause(FailedHost(guest.vm.node),
+                     BlockedBy(record, editor.Describe(guest.vm.node), " is silent"));
   }
   // The agent of a host without storage can still stop its guests.
   if (const std::string obstacle = FindObstacle(table, guest.vm.node, {});

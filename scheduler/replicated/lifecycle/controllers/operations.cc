@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/lifecycle/controllers/deletion.h"
@@ -15,6 +16,7 @@
 #include "scheduler/replicated/lifecycle/controllers/recovery.h"
 #include "scheduler/replicated/lifecycle/controllers/reservations.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/planning/next_step.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -73,6 +75,17 @@ void AdvanceOperation(Editor& editor, const Task& task) {
     default:
       return AwaitMigrations(editor, id);
   }
+}
+
+void SetBlocker(Editor& editor, uint64_t id, const std::optional<Blocker>& blocker) {
+  const Blocker shown = blocker.value_or(Blocker{.is_blocked = false});
+  const std::string reason = ExplainBlocker(editor, shown, id);
+  Update(editor, id, [&](stored::Operation& operation) {
+    operation.set_blocked_tenant(shown.tenant);
+    operation.set_blocked_vm(shown.vm);
+    operation.set_reason(reason);
+    operation.set_blocked(shown.is_blocked);
+  });
 }
 
 void CancelOperation(Editor& editor, uint64_t id) {

@@ -11,6 +11,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
+#include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/store/node_failures.h"

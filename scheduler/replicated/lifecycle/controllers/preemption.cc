@@ -13,6 +13,7 @@
 #include "scheduler/operations/preemption.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/controllers/pending_requests.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"

@@ -12,6 +12,7 @@
 #include "scheduler/operations/lost_vms.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/replicated/lifecycle/controllers/evacuation.h"
+#include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/controllers/pending_requests.h"
 #include "scheduler/replicated/lifecycle/controllers/preemption.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
@@ -87,12 +88,11 @@ std::optional<Blocker> CheckPaused(const Editor& editor, NodeId id) {
       !editor.controller_state().HasMassFailure())
     return std::nullopt;
   editor.agenda().WaitFor(kAnyNodeTopic);
-  editor.agenda().WaitUntil(NextWindow(editor));  // fences stop being recent
-  return Blocker{.reason =
-                     absl::StrCat("recovery is paused because more than ",
-                                  editor.table().settings().mass_failure_percent(),
-                                  " % of the nodes are silent, unheard or recently fenced; fence "
-                                  "the node by hand to continue")};
+  editor.agenda().WaitUntil(editor.controller_state().node_failures().changes_at);
+  return Blocker{.reason = absl::StrCat("recovery is paused because more than ",
+                                        editor.table().settings().mass_failure_percent(),
+                                        " % of the nodes are silent, unheard or recently fenced"),
+                 .cause = FailedHost(id)};
 }
 
 bool MayRestartElsewhere(const Editor& editor, const PlacedVmRecord& guest) {
@@ -166,9 +166,9 @@ MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
         NoNodeFits(editor, lost[0].guest, ExplainSearch(engine, 0, gang[0].claim, decisions[0]));
     const std::optional<Claim> unheld = requests.Without(kHeldRoomRule, gang[0].claim);
     if (unheld && PlanPlacement(engine, transaction, {.claim = *unheld}).is_placed())
-      none.blocker = WaitingFor(
-          lost[0].guest.record,
-          AwaitHeldRoom(editor, TierOf(kRecoveryRules.reason, ShouldRun(lost[0].guest.record))));
+      none.blocker =
+          AwaitHeldRoom(editor, TierOf(kRecoveryRules.reason, ShouldRun(lost[0].guest.record)),
+                        lost[0].guest.record);
     return none;
   }
   // With resize, g++ 14 warns about the growth that never happens.
@@ -192,15 +192,16 @@ MoveGroup PlanWithStoppedVms(const Editor& editor, const PlacedVmRecord& guest) 
   // The obstacle may be that of a tied VM, but the guest is the one that is down.
   if (std::optional<Blocker>& why = move_group.blocker;
       why && (why->vm != guest.record.name() || why->tenant != guest.record.tenant())) {
-    const bool is_blocked = why->is_blocked;
-    why = BlockedBy(guest.record, "no node fits its affinity to VM \"", why->vm,
-                    "\", which cannot move: ", why->reason);
-    why->is_blocked = is_blocked;
+    why->reason = absl::StrCat("no node fits its affinity to VM \"", why->vm,
+                               "\", which cannot move: ", why->reason);
+    why->tenant = guest.record.tenant();
+    why->vm = guest.record.name();
   }
   for (const auto& [member, target] : move_group.members) {
     if (MayRestartElsewhere(editor, member) || IsDown(editor.table(), member.record)) continue;
-    return {.blocker = BlockedBy(guest.record, "no node fits its affinity to VM \"",
-                                 member.record.name(), "\", which may be running"),
+    return {.blocker = WithCause({Cause::kNoFit, Misfit::kGroup},
+                                 BlockedBy(guest.record, "no node fits its affinity to VM \"",
+                                           member.record.name(), "\", which may be running")),
             .misfit = Misfit::kGroup};
   }
   return move_group;
@@ -370,8 +371,8 @@ void AdvanceRecovery(Editor& editor, uint64_t id) {
 
 std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmRecord& guest) {
   if (!MayRestartElsewhere(editor, guest)) {
-    return BlockedBy(guest.record, editor.Describe(guest.vm.node),
-                     " is silent; fence it to restart its VMs elsewhere");
+    return WithCause(FailedHost(guest.vm.node),
+                     BlockedBy(guest.record, editor.Describe(guest.vm.node), " is silent"));
   }
   if (std::optional<Blocker> paused = CheckPaused(editor, guest.vm.node)) {
     editor.controller_state().WakeOperation(id);
@@ -407,8 +408,6 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmReco
   }
   WaitForNode(editor, guest, move_group, may_preempt ? Preempts::kYes : Preempts::kNo);
   if (is_urgent) editor.agenda().WaitFor(NoRoomTopic(id));
-  if (move_group.blocker->is_blocked)
-    move_group.blocker->reason += "; see vm explain, and make room with vm migrate";
   return move_group.blocker;
 }
 

@@ -9,6 +9,7 @@
 #include "absl/types/span.h"
 #include "scheduler/filter/plugins.h"
 #include "scheduler/planners/explain.h"
+#include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/planning/attempt.h"

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/format/feature_levels.h"
+#include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/controllers/pending_requests.h"
 #include "scheduler/replicated/lifecycle/controllers/preemption.h"
 #include "scheduler/replicated/lifecycle/controllers/protection.h"

@@ -9,7 +9,6 @@
 
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
-#include "scheduler/replicated/store/node_failures.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -53,7 +52,14 @@ void ControllerState::OnRelease(NodeId node) {
   OnPoolRelease();
   const Fleet& fleet = state_.ledger().fleet();
   const size_t row = Fleet::RowOf(node);
-  if (!least_demand_ || !fleet.Contains(node) || fleet.room(row).cordoned) return;
+  if (!fleet.Contains(node)) return;
+  // Once such a node is empty, it no longer counts toward a mass failure.
+  if (fleet.is_cordoned(node) && IsOverdue(state_.lifecycle().node(node))) {
+    node_failures_.reset();
+    OutdateHeldRoom();
+    agenda.Notify(kAnyNodeTopic);
+  }
+  if (!least_demand_ || fleet.room(row).cordoned) return;
   const std::optional<PreemptibleIndex>& victims = indexes.preemptible;
   if (victims && row < victims->rows() && !victims->vms(row).empty()) OnVictimsChange();
   if (!AvailableAmounts(fleet, row).Covers(*least_demand_)) return;
@@ -69,7 +75,7 @@ void ControllerState::OnPoolRelease() {
 
 void ControllerState::OnNodeChange(NodeId node) {
   OutdateHeldRoom();
-  has_mass_failure_.reset();
+  node_failures_.reset();
   unfit_rows.Clear();
   queue.OnConfigurationChange();
   indexes.disruptions.Invalidate(node);
@@ -260,7 +266,7 @@ void ControllerState::OnRecordChange(const stored::Record& before, const stored:
         return;
       queue.OnConfigurationChange();  // the failover reserve
       OutdateHeldRoom(HeldRoom::Validity::kVoid);
-      has_mass_failure_.reset();
+      node_failures_.reset();
       return agenda.WakeAll();
     case RecordKind::kHost:
       return OnNodeChange(NodeId{static_cast<uint32_t>(id)});
@@ -322,7 +328,7 @@ void ControllerState::CountFailedRetries(uint64_t count) {
 }
 
 void ControllerState::BeginRound() {
-  has_mass_failure_.reset();
+  node_failures_.reset();
   agenda.WakeDue(state_.time().value);
   ExpireHeldRoom();
   if (!HasEvents()) return;
@@ -338,8 +344,16 @@ void ControllerState::BeginRound() {
 }
 
 bool ControllerState::HasMassFailure() {
-  if (!has_mass_failure_) has_mass_failure_ = scheduler::HasMassFailure(state_);
-  return *has_mass_failure_;
+  const LifecycleTable& table = state_.lifecycle();
+  return (!table.index().silent.empty() || !table.index().unheard.empty()) &&
+         node_failures().IsMassFailure(table.settings());
+}
+
+const NodeFailures& ControllerState::node_failures() {
+  if (!node_failures_)
+    node_failures_ =
+        CountNodeFailures(state_.ledger().fleet(), state_.lifecycle(), state_.time().value);
+  return *node_failures_;
 }
 
 void ControllerState::Suspend(const Task& task) {

@@ -23,6 +23,7 @@
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/lifecycle/editor/pending_queue.h"
 #include "scheduler/replicated/planned/planned_state.h"
+#include "scheduler/replicated/store/node_failures.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -130,6 +131,7 @@ class ControllerState {
 
   // Cached until a node changes or a round begins.
   bool HasMassFailure();
+  const NodeFailures& node_failures();
 
   // It has followed changes that were rolled back. No task may run until it is rebuilt.
   bool is_outdated = false;
@@ -170,7 +172,7 @@ class ControllerState {
   std::optional<Amounts> least_demand_;  // no release of less can help anything
   bool has_new_capacity_ = false;
   bool has_new_victims_ = false;
-  std::optional<bool> has_mass_failure_;
+  std::optional<NodeFailures> node_failures_;
   raft::LogTime failures_time_;
   uint64_t failures_ = 0;
   uint64_t unmet_demands_ = 0;

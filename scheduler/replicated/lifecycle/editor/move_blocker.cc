@@ -1,6 +1,7 @@
 #include "scheduler/replicated/lifecycle/editor/move_blocker.h"
 
 #include <optional>
+#include <string>
 
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
@@ -54,21 +55,19 @@ std::optional<Blocker> FindMoveBlocker(const PlannedState& state, const VmRef& v
   const LifecycleTable& table = state.lifecycle();
   const stored::VmRecord& record = *vm.record;
   if (IsUnconfirmed(record)) return BlockedBy(record, kUnconfirmedBlocker);
-  if (record.options().pinned()) return BlockedBy(record, "the VM is pinned");
+  if (record.options().pinned())
+    return WithCause({Cause::kPinned}, BlockedBy(record, "the VM is pinned"));
   const bool has_local_disks = HasLocalDisks(table, vm);
-  if (has_local_disks && vm.id != rules.moved_disks) {
-    return BlockedBy(
-        record,
-        "it has local disks; stop it, copy them, and run vm migrate --to NODE --disks-moved");
-  }
+  if (has_local_disks && vm.id != rules.moved_disks)
+    return WithCause({Cause::kLocalDisks}, BlockedBy(record, "it has local disks"));
   if (IsBlocked(record) ||
       (IsTiedToNode(record) && (MovesCold(record, rules) || IsDown(table, record))))
     return BlockedBy(record, ExplainTie(record));
   if (!rules.IsLive(record)) return std::nullopt;
   if (has_local_disks && HasAgent(table.node(vm.node)))
     return BlockedBy(record, "it has local disks, and is running");
-  if (!record.status().migration_blocker().empty())
-    return BlockedBy(record, "it cannot migrate live: ", record.status().migration_blocker());
+  if (const std::string& why = record.status().migration_blocker(); !why.empty())
+    return WithCause({Cause::kNoLiveMigration}, BlockedBy(record, "it cannot migrate live: ", why));
   if (rules.reason != PlacementReason::kMigrate &&
       record.options().eviction() != stored::EVICTION_MIGRATE)
     return BlockedBy(record, "its eviction strategy is not to migrate");

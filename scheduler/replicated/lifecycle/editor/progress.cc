@@ -45,16 +45,6 @@ void Update(Editor& editor, uint64_t id, absl::FunctionRef<void(stored::Operatio
   editor.Put(id, operation);
 }
 
-void SetBlocker(Editor& editor, uint64_t id, const std::optional<Blocker>& blocker) {
-  const Blocker shown = blocker.value_or(Blocker{.is_blocked = false});
-  Update(editor, id, [&](stored::Operation& operation) {
-    operation.set_blocked_tenant(shown.tenant);
-    operation.set_blocked_vm(shown.vm);
-    operation.set_reason(shown.reason);
-    operation.set_blocked(shown.is_blocked);
-  });
-}
-
 void Finish(Editor& editor, uint64_t id, stored::Operation::State state, std::string reason) {
   constexpr int kDroppedPerFinish = 8;
   // However a deletion ends, the disks that it has not released stay on the books.

@@ -24,7 +24,6 @@ Result CheckOperationLimit(const Editor& editor, size_t added = 1);
 uint64_t FindOperation(const Editor& editor, stored::Operation::Kind kind, NodeId node);
 
 void Update(Editor& editor, uint64_t id, absl::FunctionRef<void(stored::Operation&)> change);
-void SetBlocker(Editor& editor, uint64_t id, const std::optional<Blocker>& blocker);
 // Also trims the history of finished operations.
 void Finish(Editor& editor, uint64_t id, stored::Operation::State state, std::string reason = "");
 

@@ -19,6 +19,7 @@
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/lifecycle/planning/next_step.h"
 #include "scheduler/replicated/lifecycle/planning/placement.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/replicated/planned/group_binding.h"
@@ -85,8 +86,8 @@ Attempt ExplainNoFit(const Editor& editor, const stored::Submission& request, co
   const bool has_node = vm.node != kNoNode;
   const bool is_held = std::ranges::count(refusal.filters, kHeldRoomRule, &FilterCount::name) > 0;
   if (is_held && (!has_node || on_its_node == Misfit::kFilter)) {
-    return {.result =
-                Refuse(OutcomeCode::kNoFit, "it would take ", AwaitHeldRoom(editor, Tier::kQueue)),
+    return {.result = Refuse(OutcomeCode::kNoFit, "it would take ",
+                             ExplainBlocker(editor, AwaitHeldRoom(editor, Tier::kQueue))),
             .wake_on = WakeOn::kAnyChange,
             .is_specific = true};
   }

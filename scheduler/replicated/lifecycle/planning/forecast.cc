@@ -140,7 +140,7 @@ class Forecaster {
   // Fenced nodes go first, and then those that will be fenced first.
   std::vector<ResidentVm> ListLostVms() {
     const bool is_mass_failure = editor_.controller_state().HasMassFailure();
-    if (is_mass_failure) forecast_.expires = editor_.now() + kMassFailureRecheckSeconds;
+    if (is_mass_failure) forecast_.expires = editor_.controller_state().node_failures().changes_at;
     std::vector<std::pair<uint64_t, NodeId>> nodes;
     for (const auto& [node, id] : editor_.index().operations_by_node) {
       if (!IsRunning(id, stored::Operation::RECOVER)) continue;

@@ -12,9 +12,6 @@
 
 namespace blixard::scheduler::lifecycle {
 
-// A mass failure can end without an event, when fences stop being recent.
-inline constexpr uint64_t kMassFailureRecheckSeconds = 60;
-
 struct ForecastOptions {
   Forecast::Scope scope = Forecast::Scope::kRecoveries;
   // These count as cordoned and as uncordoned, whatever they are.

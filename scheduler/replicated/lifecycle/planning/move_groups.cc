@@ -1,5 +1,6 @@
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -24,7 +25,7 @@
 namespace blixard::scheduler::lifecycle {
 namespace {
 
-// A custom filter can change its mind without any event.
+// A custom filter can change its mind without any event. Each retry is a log entry.
 constexpr uint64_t kFilterRetrySeconds = 10;
 
 bool FitsHeldRoom(const Editor& editor, RequestBuilder& requests, std::vector<VmToMove> vms) {
@@ -90,8 +91,9 @@ std::optional<Blocker> CheckStoppable(const Editor& editor, const PlacedVmRecord
 }
 
 MoveGroup NoNodeFits(const Editor& editor, const PlacedVmRecord& guest, const BlockedVm& blocked) {
-  return {.blocker = BlockedBy(guest.record,
-                               "no other node fits: ", ExplainMisfit(editor, blocked, guest.ref())),
+  const std::string why = ExplainMisfit(editor, blocked, guest.ref());
+  return {.blocker = WithCause({Cause::kNoFit, blocked.misfit},
+                               BlockedBy(guest.record, "no other node fits: ", why)),
           .misfit = blocked.misfit};
 }
 
@@ -121,7 +123,7 @@ MoveGroup PlanMoveGroup(const Editor& editor, const MoveRules& rules, std::vecto
     const BlockedVm& blocked = *relocation.blocked;
     if (FitsHeldRoom(editor, requests, move_group)) {
       const Tier tier = TierOf(rules.reason, has_running);
-      Blocker blocker = WaitingFor(guest.record, AwaitHeldRoom(editor, tier));
+      Blocker blocker = AwaitHeldRoom(editor, tier, guest.record);
       blocker.is_blocked = IsHeldForBlockedDrains(editor, tier);
       return {.blocker = std::move(blocker), .misfit = blocked.misfit, .rules = rules};
     }
@@ -146,12 +148,17 @@ MoveGroup PlanMove(const Editor& editor, const MoveRules& rules, const PlacedVmR
   std::vector<Member> closure = FindClosure(editor, guest, kMaxMoveGroupVms);
   if (closure.size() == 1) return alone;
   closure[0].target.node = target;
+  const bool shares_node = std::ranges::all_of(
+      closure, [&](const Member& each) { return each.guest.vm.node == guest.vm.node; });
   MoveGroup all =
       closure.size() <= kMaxMoveGroupVms
           ? PlanMoveGroup(editor, rules, std::move(closure), excluded)
           : MoveGroup{.blocker = BlockedBy(guest.record, "affinity ties it to more than ",
                                            kMaxMoveGroupVms, " VMs, which cannot move at once")};
   if (all.blocker && !alone.blocker->is_blocked) return alone;
+  // The VM need not take the others along, so its own obstacle is the easier one to remove.
+  if (all.blocker && all.blocker->cause.kind == Cause::kNoFit && !shares_node)
+    all.blocker->cause = alone.blocker->cause;
   if (all.blocker && !all.misfit) all.misfit = alone.misfit;  // capacity might let it move alone
   return all;
 }
@@ -186,7 +193,10 @@ void WaitForNode(const Editor& editor, const PlacedVmRecord& guest, const MoveGr
                  Preempts preempts) {
   if (!move_group.misfit) return;
   Agenda& agenda = editor.agenda();
-  if (*move_group.misfit == Misfit::kFilter) agenda.WaitUntil(editor.now() + kFilterRetrySeconds);
+  const bool has_lasting_cause =
+      move_group.blocker && move_group.blocker->is_blocked && !editor.state().has_plugins();
+  if (*move_group.misfit == Misfit::kFilter && !has_lasting_cause)
+    agenda.WaitUntil(editor.now() + kFilterRetrySeconds);
   const DecodedVm spec(RunningSizeOf(editor, guest), guest.vm.needs);
   std::string needs;
   EncodeNeedsOf(spec.config(), needs);

@@ -4,7 +4,6 @@
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PLANNING_SPARE_H_
 
 #include <optional>
-#include <string>
 
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/lifecycle/editor/blocker.h"
@@ -28,7 +27,9 @@ bool CanDisplaceHolds(const Editor& editor);
 
 // For a VM that fits only held room, e.g. `capacity that is held for the VMs of node "a" ...`. The
 // running task then waits for the holds to change. Such a shortage passes, so no fallback applies.
-std::string AwaitHeldRoom(const Editor& editor, Tier tier);
+Blocker AwaitHeldRoom(const Editor& editor, Tier tier);
+// The same, as the wait of a placed VM.
+Blocker AwaitHeldRoom(const Editor& editor, Tier tier, const stored::VmRecord& vm);
 // The exception: all room that is held against the tier is for drains that need an operator.
 bool IsHeldForBlockedDrains(const Editor& editor, Tier tier);
 

@@ -75,9 +75,7 @@ std::string CheckQuorumToFence(const Fleet& fleet, const LifecycleTable& table,
   }
   if (2 * remaining > std::ranges::count_if(replicas, &ReplicaHealth::is_voter)) return "";
   if (own == replicas.end()) return DescribeWrongLabel(*id);
-  return absl::StrCat(
-      "it hosts replica ", *id, ", and ", cause,
-      "; repair that or its agent, or stop its guests and run blixardctl node fence");
+  return absl::StrCat("it hosts replica ", *id, ", and ", cause);
 }
 
 std::string CheckOtherReplicaHosts(const Fleet& fleet, const LifecycleTable& table, NodeId node) {

@@ -39,9 +39,12 @@ NodeId FindAwaitedNode(const Editor& editor, uint64_t vm, NodeId source) {
   return editor.index().silent.contains(target) ? NodeId{target} : source;
 }
 
-std::string DescribeWayOut(const Editor& editor, NodeId failed) {
-  if (editor.table().node(failed).fenced()) return ", which is being recovered";
-  return ", which is silent; fence it, bring it back or lower recovery-hold-seconds";
+// `wait` ends with the node's name.
+Blocker AwaitFailedNode(const Editor& editor, NodeId failed, Blocker wait) {
+  const bool is_fenced = editor.table().node(failed).fenced();
+  wait.reason += is_fenced ? ", which is being recovered" : ", which is silent";
+  if (!is_fenced) wait.cause = FailedHost(failed);
+  return wait;
 }
 
 // A forecast cannot tell whether a nominated node is needed: it leaves out a lost VM that is
@@ -102,7 +105,7 @@ bool CanDisplaceHolds(const Editor& editor) {
   });
 }
 
-std::string AwaitHeldRoom(const Editor& editor, Tier tier) {
+Blocker AwaitHeldRoom(const Editor& editor, Tier tier) {
   editor.agenda().WaitFor(kHeldRoomTopic);
   const HeldRoom& held = editor.controller_state().held_room;
   // The hold that lasts longest: of a silent node, a fenced one, or a drain.
@@ -120,10 +123,15 @@ std::string AwaitHeldRoom(const Editor& editor, Tier tier) {
   }
   if (source == kNoNode) source = held.forecast().next_drain;
   const std::string what = "capacity that is held for the VMs of " + editor.Describe(source);
-  if (duration(source) > 0) return what + DescribeWayOut(editor, source);
-  return what + (source == held.forecast().next_drain
-                     ? ", which is maintained next; wait, or pause the maintenance"
-                     : ", which is being drained; wait, or cancel the drain");
+  if (duration(source) > 0) return AwaitFailedNode(editor, source, {.reason = what});
+  return {.reason = what + (source == held.forecast().next_drain
+                                ? ", which is maintained next; wait, or pause the maintenance"
+                                : ", which is being drained; wait, or cancel the drain")};
+}
+
+Blocker AwaitHeldRoom(const Editor& editor, Tier tier, const stored::VmRecord& vm) {
+  const Blocker held = AwaitHeldRoom(editor, tier);
+  return WithCause(held.cause, WaitingFor(vm, held.reason));
 }
 
 bool IsHeldForBlockedDrains(const Editor& editor, Tier tier) {
@@ -155,10 +163,10 @@ std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node) {
   if (editor.index().silent.empty() && editor.index().fenced.empty()) return std::nullopt;
   // Nothing is held then, so any drain could take the room that the lost VMs will need.
   if (editor.controller_state().HasMassFailure()) {
-    editor.agenda().WaitUntil(editor.now() + kMassFailureRecheckSeconds);
+    editor.agenda().WaitUntil(editor.controller_state().node_failures().changes_at);
     return Blocker{.reason = absl::StrCat(editor.Describe(node),
-                                          " stays in service during a mass failure; bring back or "
-                                          "fence the nodes that are silent or unheard")};
+                                          " stays in service during a mass failure; see blixardctl "
+                                          "cluster problems")};
   }
   if (std::optional<Blocker> waiting = AwaitPreemption(editor, node)) return waiting;
   UpdateHeldRoom(editor, Tier::kDrain);
@@ -173,10 +181,11 @@ std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node) {
     const std::optional<PlacedVmRecord> lost = FindVmThatNeeds(editor, node);
     if (!lost) return std::nullopt;
     const NodeId awaited = FindAwaitedNode(editor, lost->id(), lost->vm.node);
-    return WaitingFor(lost->record, "its recovery, which needs the capacity of ",
-                      editor.Describe(node),
-                      awaited == lost->vm.node ? "; it is on " : "; it may be on ",
-                      editor.Describe(awaited), DescribeWayOut(editor, awaited));
+    return AwaitFailedNode(editor, awaited,
+                           WaitingFor(lost->record, "its recovery, which needs the capacity of ",
+                                      editor.Describe(node),
+                                      awaited == lost->vm.node ? "; it is on " : "; it may be on ",
+                                      editor.Describe(awaited)));
   });
 }
 

@@ -98,8 +98,9 @@ std::optional<Blocker> FindPassingShortage(const Editor& editor, uint64_t drain,
     for (const uint64_t id : *overdue) {
       const NodeId node{static_cast<uint32_t>(id)};
       if (editor.fleet().is_cordoned(node)) continue;
-      absent[node] = BlockedBy(guest.record, "no other node fits while ", editor.Describe(node),
-                               " is not heard; bring it back, or cordon or fence it");
+      absent[node] =
+          WithCause(FailedHost(node), BlockedBy(guest.record, "no other node fits while ",
+                                                editor.Describe(node), " is not heard"));
     }
   }
   for (const auto& [node, why] : absent) AssumeInService(editor, trial, node);
