@@ -93,4 +93,5 @@ class ClusterDirectory:
         write_json(home / "machine.json", {
             "identity": f"machine {machine.name} of cluster {cluster.name} ({cluster.random_id})",
             "address": machine.address, "packages": packages, "omits": [] if machine.fences else ["fence.toml"],
-            "data_dir": machine.data_dir if machine.replica_id else None})
+            "data_dir": machine.data_dir if machine.replica_id else None,
+            "replica_dns_names": cluster.replica_dns_names})

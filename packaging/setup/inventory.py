@@ -109,6 +109,11 @@ class Inventory:
     def endpoints(self) -> list[str]:
         return [machine.endpoint for machine in self.replicas]
 
+    @property
+    def replica_dns_names(self) -> list[str]:
+        """Every replica and agent must resolve these before any VM can start."""
+        return [machine.address for machine in self.replicas if machine.has_dns_name]
+
     def find(self, name: str) -> Machine | None:
         return next((machine for machine in self.machines if machine.name == name), None)
 

@@ -1,6 +1,7 @@
 """A machine's installer, in namespaces with their own /etc, package database and network, and without systemd."""
 import hashlib
 import os
+import re
 
 from workstation import THREE, WorkstationTest, append, snapshot
 
@@ -59,6 +60,25 @@ class InstallerTest(WorkstationTest):
         self.install(source="prod/machines/d")
         self.assertIn("tie-breaker = true", (self.etc / "blixard/blixardd.conf").read_text())
         self.assertEqual((self.etc / "blixard/fence.toml").read_bytes(), SHIPPED)
+
+    def test_a_replica_name_that_needs_a_name_server_is_a_warning(self) -> None:
+        self.assertNotIn("/etc/hosts", self.install())
+        self.generate("--replica d=d.site.test e=e.site.test --host h=h.site.test")
+        for hosts, missing in [
+            (None, ["d.site.test, e.site.test"]),
+            (b"# 127.0.0.4 d.site.test\n127.0.0.5 e e.site.test.old # e.site.test\n", ["d.site.test, e.site.test"]),
+            (b"d.site.test\n127.0.0.5 e.site.test\n", ["d.site.test"]),
+            (b"# caf\xe9\n127.0.0.4\td D.Site.Test# replica\n\n::1 e.site.test", []),
+        ]:
+            with self.subTest(hosts):
+                if hosts:
+                    (self.etc / "hosts").write_bytes(hosts)
+                self.assertEqual(re.findall("warning: /etc/hosts lacks (.*?);", self.install()), missing)
+                self.expect_installed("agent.conf")
+
+    def test_a_machine_with_only_an_agent_needs_the_replica_names_too(self) -> None:
+        self.generate("--replica d=d.site.test --host h=127.0.0.5")
+        self.assertIn("warning: /etc/hosts lacks d.site.test;", self.install(source="prod/machines/h"))
 
     def test_an_update_keeps_edited_files(self) -> None:
         self.install()

@@ -73,6 +73,16 @@ class LaterRunsTest(WorkstationTest):
         fence.write_text(fence.read_text().replace("localhost", "127.0.0.2"))
         self.assertNotIn("IP address", self.generate())
 
+    def test_the_names_of_replicas_go_into_etc_hosts_before_any_install(self) -> None:
+        self.assertNotIn("/etc/hosts", self.generate("--machine a=127.0.0.1 --host h=h.site.test", directory="other"))
+        for flags, names in [("--machine a=a.site.test b=127.0.0.2 --tie-breaker c=C.site.test",
+                              "a.site.test, c.site.test"),
+                             ("--host h=127.0.0.4", "a.site.test, c.site.test"),
+                             ("--remove a --replica d=d.site.test", "c.site.test, d.site.test")]:
+            with self.subTest(flags):
+                self.assertIn(f"list {names} in /etc/hosts of every machine",
+                              "\n".join(self.steps(flags)).partition("/install")[0])
+
     def test_a_tie_breaker_never_fences(self) -> None:
         first = self.steps("--machine a=127.0.0.1 b=127.0.0.2 --tie-breaker c=127.0.0.3")
         for steps in first, self.steps(), self.steps("--tie-breaker c=127.0.0.3"):
