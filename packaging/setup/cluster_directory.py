@@ -33,6 +33,8 @@ class ClusterDirectory:
         try:
             nodes = tomllib.loads(self._fence.decode("utf-8-sig")).get("nodes", {})
             self.unfenced_hosts = [host.name for host in cluster.hosts if not nodes.get(host.name, {}).get("levels")]
+            self.former_hosts_with_devices = [host.name for host in before.hosts
+                                              if nodes.get(host.name, {}).get("levels")]
             self.unlisted_hosts = [host for host in cluster.hosts if host.name not in nodes]
             self.hosts_probed_by_name = [host.name for host in cluster.hosts if host.has_dns_name
                                          and nodes.get(host.name, {}).get("probe", [host.probe]) == [host.probe]]

@@ -53,6 +53,10 @@ def fence_config(cluster: Inventory) -> str:
 """ + "".join(map(fence_entry, cluster.hosts))
 
 
+def reserve_percent(host_count: int) -> int:
+    return math.ceil(100 / host_count) if host_count > 1 else 0
+
+
 def _manifest_node(host: Machine) -> str:
     labels = f', labels: {{blixard/replica: "{host.replica_id}"}}' if host.replica_id else ""
     return f'{{name: "{host.name}"{labels}}}'
@@ -60,7 +64,7 @@ def _manifest_node(host: Machine) -> str:
 
 def manifest(cluster: Inventory) -> str:
     hosts = cluster.hosts
-    reserve_percent = math.ceil(100 / len(hosts)) if len(hosts) > 1 else 0
+    reserve = reserve_percent(len(hosts))
     # A first byte that ends in "a" is unicast and locally administered.
     mac_prefix = f"{cluster.random_id[0]}a:{cluster.random_id[1:3]}"
     nodes = "".join(f"\n  - {_manifest_node(host)}" for host in hosts) or " []"
@@ -71,7 +75,7 @@ name: "{cluster.name}"
 settings:
   default_policy: most_available  # spreads VMs, so that a host's failure affects few of them
   balancer_mode: apply  # moves VMs off overloaded hosts, and makes room for a blocked recovery
-  failover_reserve_percent: {reserve_percent}  # the largest host's share of the cluster, assuming equal hosts
+  failover_reserve_percent: {reserve}  # the largest host's share of the cluster, assuming equal hosts
   mac_prefix: "{mac_prefix}"  # must differ between the clusters of a network
   migration_timeout_seconds: 14400  # lets large or busy guests finish; a stalled transfer is aborted much sooner
 pools:

@@ -102,6 +102,10 @@ class Inventory:
         return [machine for machine in self.machines if machine.replica_id]
 
     @property
+    def fencing_replicas(self) -> list[Machine]:
+        return [machine for machine in self.machines if machine.fences]
+
+    @property
     def hosts(self) -> list[Machine]:
         return [machine for machine in self.machines if machine.is_host]
 

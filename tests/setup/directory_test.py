@@ -78,9 +78,10 @@ class DirectoryTest(WorkstationTest):
     def test_a_replacement_inherits_neither_id_nor_key(self) -> None:
         self.generate(THREE)
         append(self.machines / "c/blixardd.conf", "# mine\n")
+        append(self.prod / "fence.toml", 'levels = [[{agent = "fence_dummy"}]]\n')
         former = snapshot(self.machines / "c")
         printed = self.generate("--remove c --machine c=127.0.0.3")
-        self.assertIn("correct c in fence.toml", printed)
+        self.assertIn("correct c in prod/fence.toml", printed)
         self.assertEqual(re.findall("blixardctl --context prod cluster (.*)", printed),
                          ["remove 3", "add 4 127.0.0.3:7000", "promote 4"])
         self.assertEqual(self.config("c")["data-dir"], "/var/lib/blixard/4")

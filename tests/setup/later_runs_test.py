@@ -20,7 +20,8 @@ class LaterRunsTest(WorkstationTest):
             ("--renew", [], "a r", "a"),
             ("--host h=127.0.0.3", [], "a r", "a h"),
             ("--host r=127.0.0.2", ["node set r --label blixard/replica=2"], "a r", "a r h"),
-            ("--remove h --replica s=127.0.0.4", ["cluster add 3 127.0.0.4:7000", "cluster promote 3"], "a r s", "a r"),
+            ("--remove h --replica s=127.0.0.4", ["cluster add 3 127.0.0.4:7000", "cluster promote 3", "node remove h"],
+             "a r s", "a r"),
             ("--remove r --machine r=127.0.0.2", ["cluster remove 2", "cluster add 4 127.0.0.2:7000",
                                                   "cluster promote 4", "node set r --label blixard/replica=4"],
              "a s r", "a r"),
@@ -37,14 +38,44 @@ class LaterRunsTest(WorkstationTest):
     def test_running_replicas_restart_only_after_the_new_ones_vote(self) -> None:
         self.generate("--replica a=127.0.0.1 b=127.0.0.2 c=127.0.0.3")
         for flags, expected in [
-            ("--remove b --replica d=127.0.0.4", ["remove 2", "to d", "add 4", "promote 4", "to each other machine"]),
+            ("--remove b --replica d=127.0.0.4", ["remove 2", "in d", "add 4", "promote 4", "in a c"]),
             ("--replica e=127.0.0.5 f=127.0.0.6",
-             ["to e, f", "add 5", "promote 5", "add 6", "promote 6", "to each other machine"]),
-            ("--remove e", ["remove 5", "to each machine"]),
+             ["in e f", "add 5", "promote 5", "add 6", "promote 6", "in a c d"]),
+            ("--remove e", ["remove 5", "in a c d f"]),
         ]:
             with self.subTest(flags):
                 steps = "\n".join(self.steps(flags))
-                self.assertEqual(re.findall(r"(?:remove|add|promote) \d|to .*(?=, and run)", steps), expected)
+                self.assertEqual(re.findall(r"(?:remove|add|promote) \d|in .*(?=; do scp)", steps), expected)
+
+    def test_the_reserve_follows_the_number_of_hosts(self) -> None:
+        for flags, percents in [("--machine a=127.0.0.1 b=127.0.0.2", []),  # the manifest sets it
+                                ("--host c=127.0.0.3", ["34"]), ("--replica r=127.0.0.4", []), ("--renew", []),
+                                ("--remove c --host d=127.0.0.5", []), ("--host r=127.0.0.4", ["25"]),
+                                ("--remove d --remove r", ["50"]), ("--remove b", ["0"]),
+                                ("--replica s=127.0.0.6", []), ("--remove a", [])]:
+            with self.subTest(flags):
+                self.assertEqual(re.findall(r"(?m)cluster settings --failover-reserve-percent (\d+)$",
+                                            "\n".join(self.steps(flags))), percents)
+
+    def test_removed_hosts_are_drained_together_and_fenced_only_once_they_are_off(self) -> None:
+        self.generate("--machine a=127.0.0.1 --host b=127.0.0.2 c=[::1] --replica r=127.0.0.4")
+        self.assertNotIn(" node ", self.generate("--remove r"))
+        steps = self.steps("--remove b --remove c")
+        self.assertEqual([step for step in steps if "node fence" in step],
+                         [f"if {name} is dead: once its host is powered off, run blixardctl node fence {name} "
+                          "--context prod" for name in "bc"])
+        drains = [step for step in steps if "node drain" in step]
+        self.assertEqual(len(drains), 1)
+        self.assertRegex(drains[0], "which stops .*, run blixardctl --context prod node drain b c$")
+        self.assertIn("if c is alive, run ssh root@::1 systemctl disable --now blixard-agent", steps)
+        self.assertIn("blixardctl --context prod node remove b c", steps)
+
+    def test_a_machine_that_may_stay_is_drained_only_for_other_hardware(self) -> None:
+        self.generate("--machine a=127.0.0.1 b=127.0.0.2")
+        steps = self.steps("--remove b --machine b=127.0.0.2")
+        self.assertNotIn("node remove", "".join(steps))
+        self.assertEqual([step.partition(",")[0] for step in steps if re.search("node drain|systemctl", step)],
+                         ["if b is alive and other hardware replaces it"] * 2)
 
     def test_the_list_overrides_the_steps_of_the_run_that_it_asks_for(self) -> None:
         self.generate("--replica a=127.0.0.1 b=127.0.0.2 c=127.0.0.3")

@@ -2,7 +2,6 @@
 import os
 import re
 import shlex
-import socket
 import subprocess
 import tomllib
 from pathlib import Path
@@ -14,12 +13,6 @@ CTL, DAEMON = (os.path.abspath(os.environ[name]) for name in ("BLIXARDCTL", "BLI
 
 
 class ReplicasTest(WorkstationTest):
-    def reserve(self) -> str:
-        holder = self.enterContext(socket.socket())
-        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
-        holder.bind(("127.0.0.1", 0))
-        return f"127.0.0.1:{holder.getsockname()[1]}"
-
     def serve(self, *flags: str) -> subprocess.Popen[bytes]:
         replica = self.enterContext(subprocess.Popen([DAEMON, "serve", "--reuse-port", "--log-level=error", *flags],
                                                      cwd=self.home))

@@ -2,6 +2,7 @@
 import json
 import os
 import shlex
+import socket
 import subprocess
 import tempfile
 import tomllib
@@ -27,6 +28,13 @@ class WorkstationTest(unittest.TestCase):
         self.prod = self.home / "prod"
         self.machines = self.prod / "machines"
 
+    def reserve(self, address: str = "127.0.0.1") -> str:
+        """Returns an endpoint for a replica with --reuse-port."""
+        holder = self.enterContext(socket.socket())
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
+        holder.bind((address, 0))
+        return f"{address}:{holder.getsockname()[1]}"
+
     def attempt(self, *command: str | Path) -> subprocess.CompletedProcess[str]:
         return subprocess.run(command, cwd=self.home, env={"HOME": str(self.home), "PATH": os.defpath}, timeout=120,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
@@ -40,9 +48,9 @@ class WorkstationTest(unittest.TestCase):
     def generate(self, flags: str = "", *, code: int = 0, directory: str = "prod") -> str:
         return self.execute(PROGRAM, directory, *shlex.split(flags), code=code)
 
-    def steps(self, flags: str = "") -> list[str]:
+    def steps(self, flags: str = "", *, directory: str = "prod") -> list[str]:
         """Returns the next steps, without the warnings that may surround them."""
-        printed = self.generate(f"{flags} -o json")
+        printed = self.generate(f"{flags} -o json", directory=directory)
         return json.JSONDecoder().raw_decode(printed, printed.index("{\n"))[0]["next_steps"]
 
     def config(self, machine: str, name: str = "blixardd.conf") -> dict[str, Any]:
