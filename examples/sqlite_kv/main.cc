@@ -26,6 +26,7 @@ constexpr const char* kFooter = R"(Requests, one per line of standard input:
   CLIENT SEQUENCE put KEY VALUE   ok; the line may have about 16 KiB
   CLIENT SEQUENCE increment KEY   ok NUMBER
   add ID ADDRESS                  ok, once the replica that was started with --join is a voter
+  remove ID                       ok, once that replica is no member
   get KEY                         ok VALUE, or: not found. Linearizable
   backup FILE                     ok, once the new FILE has all writes that were acknowledged before
   leader                          ok ID, which is 0 during an election
@@ -49,7 +50,8 @@ int Restore(const std::string& backup, const rpc::RaftServerOptions& options) {
     return absl::IsInvalidArgument(restored) ? 2 : 1;
   }
   std::cout << "restored; start this replica with --cluster " << options.config.cluster
-            << " --join, and then add the others\n";
+            << " --join. Do not restore the others: start them empty with the same two flags, and "
+               "add them\n";
   return 0;
 }
 

@@ -111,13 +111,14 @@ std::string Server::Handle(absl::string_view request) {
   if (first == "get") return Get(rest);
   if (first == "backup") return BackUp(rest);
   if (first == "add") return AddMember(rest);
+  if (first == "remove") return RemoveMember(rest);
 
   const auto [second, command] = SplitFirstWord(rest);
   uint64_t client = 0, sequence = 0;
   if (!absl::SimpleAtoi(first, &client) || !absl::SimpleAtoi(second, &sequence) || client == 0 ||
       sequence == 0 || sequence > raft::kMaxRequestSequence.value) {
-    return "error: want register, CLIENT SEQUENCE COMMAND, get KEY, backup FILE, add ID ADDRESS or "
-           "leader";
+    return "error: want register, CLIENT SEQUENCE COMMAND, get KEY, backup FILE, add ID ADDRESS, "
+           "remove ID or leader";
   }
   return Propose({.id = raft::RequestId{raft::ClientId{client}, {sequence}}, .payload = command});
 }
@@ -158,12 +159,28 @@ std::string Server::AddMember(absl::string_view arguments) {
     return "error: want add ID ADDRESS";
   }
   const raft::ReplicaId id{value};
+  const raft::NodeStatus node = replica().Status().node;
+  for (const raft::PeerStatus& peer : node.peers) {
+    // ChangeMembersAndWait returns OK for any voter, even one that counts in no quorum.
+    if (peer.id == id && peer.lost_data) {
+      return "error: that member has lost its data; add one with a new ID, and remove this one";
+    }
+  }
   absl::Status status;
-  if (!replica().Status().node.configuration.HasVoter(id)) {  // kAddLearner would demote it
+  if (!node.configuration.HasVoter(id)) {  // kAddLearner would demote it
     status =
         ChangeMembersAndWait(replica(), {.changes = {{kAddLearner, id, std::string(address)}}});
   }
   if (status.ok()) status = ChangeMembersAndWait(replica(), {.changes = {{kAddVoter, id}}});
+  return status.ok() ? "ok" : DescribeFailure(status);
+}
+
+// Safe to retry, so an ID that is no member also gets "ok".
+std::string Server::RemoveMember(absl::string_view number) {
+  uint64_t value = 0;
+  if (!absl::SimpleAtoi(number, &value) || value == 0) return "error: want remove ID";
+  const absl::Status status = ChangeMembersAndWait(
+      replica(), {.changes = {{raft::MemberChangeType::kRemove, raft::ReplicaId{value}}}});
   return status.ok() ? "ok" : DescribeFailure(status);
 }
 

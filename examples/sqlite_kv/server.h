@@ -46,6 +46,7 @@ class Server {
   std::string Get(absl::string_view key);
   std::string BackUp(absl::string_view file);
   std::string AddMember(absl::string_view arguments);
+  std::string RemoveMember(absl::string_view number);
 
   const std::unique_ptr<raft::DirectoryLock> lock_;
   const std::unique_ptr<Store> store_;

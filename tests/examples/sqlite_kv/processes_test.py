@@ -143,6 +143,31 @@ class ProcessesTest(GroupTest):
         self.add_member()
         self.check_replicas_agree()
 
+    def test_group_survives_a_failure_after_a_replacement(self) -> None:
+        for _ in range(3):
+            self.start(3, "--retained-bytes", "1")
+        self.fill(4 * SNAPSHOT_ENTRIES)
+        self.replicas[0].kill()
+        self.start(4, "--join")
+        self.assertEqual(self.insist(f"add 4 {self.peers[3]}"), "ok")
+        for _ in range(2):
+            self.assertEqual(self.insist("remove 1"), "ok")
+        self.replicas[1].kill()
+        self.assertEqual(self.insist(f"{self.register()} 1 increment hits"), "ok 1")
+        self.assertEqual(self.insist("get key1", self.replicas[3:]), "ok v")
+
+    def test_voter_that_lost_its_disk_is_not_reported_as_added(self) -> None:
+        for _ in range(3):
+            self.start(3)
+        self.fill(1)
+        lost = next(each for each in self.replicas if not self.leads(each))
+        number = self.replicas.index(lost) + 1
+        self.assertEqual(self.insist("get key1", [lost]), "ok v")
+        lost.kill()
+        shutil.rmtree(lost.directory)
+        lost.start("--join")
+        wait_until(lambda: "with a new ID" in self.insist(f"add {number} {self.peers[number - 1]}"), "the refusal")
+
     def test_database_and_log_are_refused_without_each_other(self) -> None:
         replica = self.start(1)
         self.fill(2 * SNAPSHOT_ENTRIES)
@@ -182,8 +207,8 @@ class ProcessesTest(GroupTest):
         client = self.register()
         self.assertEqual(self.insist(f"{client} 1 put key text"), "ok")
         for line in ("", "get", "get two words", "put key value", "0 1 put a b", "99 1 put a b", "add 2", "add 0 a:1",
-                     f"{client} 0 put a b", f"{client} {2**63} put a b", f"{client} 2",
-                     f"{client} 3 increment key", f"{client} 4 put key {'v' * 20000}"):
+                     "remove", "remove 0", "remove 1", "remove 2 3", f"{client} 0 put a b", f"{client} {2**63} put a b",
+                     f"{client} 2", f"{client} 3 increment key", f"{client} 4 put key {'v' * 20000}"):
             self.assertRegex(self.insist(line), "^error: ", line[:50])
         self.assertEqual(self.insist("get key"), "ok text")
 
