@@ -80,7 +80,8 @@ grpc::Status NotRaisedStatus(const Request& request) {
 // Never advises deleting the VMs: that releases their disks, also while they wait for a recovery.
 grpc::Status NotEmptyStatus(const Request& request) {
   const char* const advice = request.op == scheduler::RequestOp::kRemoveNode
-                                 ? "drain it first, or see cluster problems if it is fenced"
+                                 ? "drain it first, or see cluster problems if it is fenced; "
+                                   "vm migrate moves the VMs that a drain keeps stopped"
                                  : "take them out of it first";
   return {grpc::StatusCode::FAILED_PRECONDITION,
           absl::StrCat("cannot remove ", Subject(request), " while it has VMs; ", advice)};
