@@ -6,6 +6,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +15,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
+#include "absl/time/time.h"
+#include "rpc/client/replica_client.h"
 #include "rpc/daemon/embedded_service.h"
 #include "rpc/daemon/reserved_port.h"
 #include "rpc/proto/operations.pb.h"
@@ -65,15 +68,26 @@ class TieBreakerServiceTest : public testing::Test {
 
   // Waits until kVoter has given up the leadership and got it again. Returns an upper bound of the
   // tie-breaker's time as the leader, so a busy machine cannot make the result too short.
-  Clock::duration AwaitTieBreakersTurn() const {
-    Clock::time_point before = Clock::now();
-    EXPECT_TRUE(Eventually([&] {
+  //
+  // kVoter may lead too briefly for a poll to see it, but its election and the next take two terms.
+  Clock::duration AwaitTieBreakersTurn() {
+    ReplicaClient client(Reserve(kTieBreaker), absl::Minutes(1));
+    v1::ReplicaStatus status;
+    const auto tie_breaker_leads = [&] {
       const Clock::time_point now = Clock::now();
-      if (Leads(kTieBreaker)) return true;
-      before = now;
-      return false;
+      const uint64_t previous_term = status.term();
+      status = client.GetStatus().value();
+      const bool leads = raft::ReplicaId{status.leader_id()} == IdOf(kTieBreaker);
+      if (!leads || status.term() == previous_term) before_next_turn_ = now;
+      return leads;
+    };
+    EXPECT_TRUE(Eventually(tie_breaker_leads));
+    const Clock::time_point before = before_next_turn_;
+    const uint64_t term = status.term();
+    EXPECT_TRUE(Eventually([&] {
+      if (tie_breaker_leads()) return status.term() >= term + 2;
+      return raft::ReplicaId{status.leader_id()} == IdOf(kVoter);
     }));
-    EXPECT_TRUE(Eventually([this] { return Leads(kVoter); }));
     return Clock::now() - before;
   }
 
@@ -82,6 +96,7 @@ class TieBreakerServiceTest : public testing::Test {
   std::array<EmbeddedServiceOptions, 3> options_;
   absl::Notification test_has_ended_;
   std::atomic<int> commands_ = 0;
+  Clock::time_point before_next_turn_ = Clock::now();
   std::array<std::unique_ptr<EmbeddedService>, 3> services_;  // last: their callbacks use the rest
 };
 
