@@ -50,6 +50,11 @@ CASES = [
     Case("reservation", "ab", [f"vm create v {SIZE} --node a", "node set b --reserved-for shop"], [DRAIN, FENCE],
          "node set b --reserved-for default", "weaken"),
     Case("cordon", "ab", [f"vm create v {SIZE} --node a", "node cordon b"], [DRAIN, FENCE], "node uncordon b", "ready"),
+    Case("a cordon behind an anti-affinity", "abc", [*PAIR, "node drain c"], [DRAIN, FENCE], "node uncordon c", "ready"),
+    Case("a selector behind a pool", "ab", ["pool set p --nodes name=a", f"vm create v {SIZE} --pool p --require name=a"],
+         [DRAIN], "node drain a --fallback stop", "stopped"),
+    Case("a pin on local disks", "ab", [f"vm create v {SIZE} --node a --pinned --local-disks --disk-gib 1"], [DRAIN],
+         "vm set default/v --eviction stop", "stopped"),
     Case("pin", "ab", [f"vm create v {SIZE} --node a --pinned"], [DRAIN, DRAIN + " --fallback restart", FENCE, MAINTAIN],
          "vm set default/v --pinned=false", "lift"),
     Case("local disks", "ab", [f"vm create v {SIZE} --node a --local-disks --disk-gib 1"], [DRAIN, MAINTAIN],
@@ -66,6 +71,10 @@ CASES = [
          "rebalance --goal load --apply"),
     Case("a recovery beside a full node", "abc",
          [*PAIR, *[f"vm create c{i} {SIZE} --node c" for i in range(4)]], [FENCE], "rebalance --goal load --apply"),
+    Case("a drain beside a full node", "abc",
+         ["group add g --apart node", "vm create v --vcpu 1 --memory 6 --group g --node a",
+          "vm create w --vcpu 1 --memory 6 --group g --node b", *[f"vm create c{i} {SIZE} --node c" for i in range(3)]],
+         [DRAIN], "--goal defragment --apply --vcpu 1 --memory-gib 6"),
     Case("a full cluster", "ab", ["vm create v --vcpu 1 --memory 12 --node a", "vm create w --vcpu 1 --memory 12"],
          [DRAIN], "node drain a --fallback stop", "stopped"),
     Case("a pool", "ab", ["pool set p --nodes name=a", f"vm create v {SIZE} --pool p"], [MAINTAIN],
@@ -95,9 +104,10 @@ class AdviceTest(ClusterTest):
         return done.stdout
 
     def follow(self, text: str, part: str = "") -> None:
-        """Runs the first command that `text` says to run, and that has `part`."""
-        commands = [each for each in re.findall(r"run (blixardctl [^;\n]*)", text) if part in each]
+        """Runs the first command that `text` says to run, which must have `part`."""
+        commands = re.findall(r"run (blixardctl [^;\n]*)", text)
         self.assertTrue(commands, text)
+        self.assertIn(part, commands[0])
         self.shell(commands[0])
 
     def unfinished(self) -> list[v1.Operation]:

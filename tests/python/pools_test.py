@@ -51,7 +51,7 @@ class PoolsTest(ClusterTest):
         self.ctl("vm create v --vcpu 1 --memory-gib 1 --node a")
         self.client.set_cpu_features(vm="v", features=["avx2"])
         self.ctl("vm cpu-features v --output json", '["avx2"]')
-        self.ctl("node drain a --dry-run", "avx2", "--fallback", code=1)
+        self.ctl("node drain a --dry-run", "avx2", "--eviction restart", code=1)
         self.ctl("node drain a --dry-run --fallback restart", "stop v on a", "start v on b")
         self.ctl("vm options v --eviction stop")
         self.ctl("node drain a --auto-confirm", "1 stopped until the uncordon")

@@ -169,7 +169,7 @@ class ProblemsTest(ClusterTest):
     def test_silent_node(self):
         self.ctl("cluster settings --lease-seconds 2")
         self.call(self.addresses[0], "Nodes/JoinNode", v1.JoinNodeRequest(node="a"), v1.JoinNodeResponse)
-        self.expect("SILENT_NODE", "\n  a\n")
+        self.expect("SILENT_NODE", "\n  a: once its host is powered off, run blixardctl node fence a --incarnation 1\n")
 
     def test_fenced_node_says_what_its_recovery_waits_for(self):
         self.client.create_vm(name="v", resources=SMALL, node="a")

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <iostream>
@@ -13,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/json.h"
@@ -182,10 +184,13 @@ void PrintLosses(const std::string& kind, const v1::CheckCapacityResponse& check
     PrintLine(fmt::format("the cluster can absorb the loss of any one {} ({} checked)", kind,
                           checked.domains()));
   }
-  for (const std::string& domain : checked.mass_failures()) {
+  if (const auto& domains = checked.mass_failures(); !domains.empty()) {
+    constexpr int kMaxNamed = 8;
     PrintLine(fmt::format(
-        "losing {} {} would be a mass failure: its VMs would wait for you to fence its hosts", kind,
-        domain));
+        "losing {} {}{} would be a mass failure, whose VMs wait until you fence its hosts", kind,
+        absl::StrJoin(domains.begin(), domains.begin() + std::min(domains.size(), kMaxNamed),
+                      " or "),
+        domains.size() > kMaxNamed ? " or one of several others" : ""));
   }
 }
 

@@ -24,10 +24,12 @@ class NextStepTest : public LifecycleTest {
     return entries;
   }
   // Returns the recovery of "a", whose VM needs no fence.
-  uint64_t PauseRecoveryByMassFailure() {
+  uint64_t PauseRecoveryByMassFailure(bool stops_b1) {
     AddHosts("abcd");
     Boot("a1", {.node = "a", .accepts_risk = true});
     Boot("b1", {.node = "b"});
+    if (stops_b1) Do(calls::Stop("b1"));
+    Wait(2);
     for (const char* node : {"a", "b"}) hosts[node].PowerOff();
     Wait(2 * kLease);
     return IdsOf(table().index().operations_by_node, IdOf("a")).at(0);
@@ -35,8 +37,9 @@ class NextStepTest : public LifecycleTest {
 };
 
 TEST_F(NextStepTest, BlockedDrainAndRecoveryWriteNothing) {
-  AddHosts("abc");
-  for (const char* node : {"a", "b", "c"}) Boot(node, {.vcpus = 6, .node = node});
+  AddHostsWithTemplate("abc");
+  for (const char* node : {"a", "b", "c"})
+    Boot(node, {.vcpus = 6, .node = node, .template_name = "t"});
   const uint64_t recovery = PowerOffAndFence("a");
   const uint64_t drain = Do(calls::Drain("b"));
   Wait(2 * kLease);
@@ -46,7 +49,7 @@ TEST_F(NextStepTest, BlockedDrainAndRecoveryWriteNothing) {
 }
 
 TEST_F(NextStepTest, MassFailureWritesNothing) {
-  const uint64_t recovery = PauseRecoveryByMassFailure();
+  const uint64_t recovery = PauseRecoveryByMassFailure(/*stops_b1=*/false);
   const uint64_t drain = Do(calls::Drain("b"));
   Wait(2);
   for (const uint64_t id : {recovery, drain})
@@ -60,15 +63,34 @@ TEST_F(NextStepTest, MassFailureWritesNothing) {
 }
 
 TEST_F(NextStepTest, MassFailureEndsOnceACordonedNodeIsEmpty) {
-  const uint64_t recovery = PauseRecoveryByMassFailure();
+  const uint64_t recovery = PauseRecoveryByMassFailure(/*stops_b1=*/true);
   Do(calls::SetCordoned("b", true));
-  Do(calls::Lifecycle("b1", [](calls::Body& body) {
-    body.mutable_migrate()->set_target("c");
-    body.mutable_migrate()->set_already_done(true);
-  }));
+  Wait(2);
+  EXPECT_TRUE(Op(recovery).blocked());
+  Do(calls::Migrate("b1"));
   Wait(5);
   EXPECT_FALSE(HasMassFailure(state()));
   EXPECT_EQ(Op(recovery).state(), stored::Operation::SUCCEEDED);
+}
+
+TEST_F(NextStepTest, StepNamesASilentNodeThatFits) {
+  AddHosts("ab");
+  Boot("v", {.node = "a"});
+  hosts["b"].PowerOff();
+  Wait(2 * kLease);
+  ExpectBlocked(Do(calls::Drain("a")), "v", R"(; wait until node "b" is back in service; or )");
+  ExpectBlocked(Do(calls::Drain("a", stored::EVICTION_STOP)), "v",
+                "bring it back, or the fallback applies");
+}
+
+TEST_F(NextStepTest, RuleIsNoLongerWeakenedOnceItsNodeIsFull) {
+  AddHosts("ab");
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kApart}));
+  for (const char* node : {"a", "b"}) Boot(node, {.vcpus = 2, .node = node, .group = "g"});
+  const uint64_t drain = Do(calls::Drain("a"));
+  ExpectBlocked(drain, "a", "weaken");
+  Boot("filler", {.vcpus = 6, .node = "b"});
+  EXPECT_THAT(Op(drain).reason(), Not(HasSubstr("weaken")));
 }
 
 TEST(DropClausesTest, NeverEndsWithinACommand) {

@@ -55,11 +55,11 @@ std::optional<Blocker> FindMoveBlocker(const PlannedState& state, const VmRef& v
   const LifecycleTable& table = state.lifecycle();
   const stored::VmRecord& record = *vm.record;
   if (IsUnconfirmed(record)) return BlockedBy(record, kUnconfirmedBlocker);
-  if (record.options().pinned())
-    return WithCause({Cause::kPinned}, BlockedBy(record, "the VM is pinned"));
   const bool has_local_disks = HasLocalDisks(table, vm);
   if (has_local_disks && vm.id != rules.moved_disks)
     return WithCause({Cause::kLocalDisks}, BlockedBy(record, "it has local disks"));
+  if (record.options().pinned())
+    return WithCause({Cause::kPinned}, BlockedBy(record, "the VM is pinned"));
   if (IsBlocked(record) ||
       (IsTiedToNode(record) && (MovesCold(record, rules) || IsDown(table, record))))
     return BlockedBy(record, ExplainTie(record));

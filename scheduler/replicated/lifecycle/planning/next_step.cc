@@ -9,9 +9,12 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "scheduler/filter/constraint.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/operations/rule_excess.h"
 #include "scheduler/operations/ties.h"
@@ -23,16 +26,13 @@
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
 #include "scheduler/replicated/lifecycle/planning/request_builder.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/search/query.h"
 #include "scheduler/search/select_node.h"
 #include "scheduler/state/tenants.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
-
-// This goal begins with the VMs of blocked recoveries, and follows all their rules.
-constexpr absl::string_view kMakeRoomForLostVms =
-    "to make room by live migrations, run blixardctl rebalance --goal load --apply";
 
 // Valid names and keys have no character that a shell interprets, but they can look like flags.
 std::string Run(absl::string_view command, absl::string_view name, absl::string_view flags = "") {
@@ -96,19 +96,39 @@ class MisfitAdvisor {
     }
   }
 
-  // `misfit` is the most common one among the nodes that the VM may use, or else among all.
+  // Lists the ways out, the least harmful first. `misfit` is the most common one among the nodes
+  // that the VM may use, or else among all.
   std::string Advise(Misfit misfit) {
+    std::vector<std::string> ways = {FindAbsentNode(), is_lost_ ? "wait for its host" : ""};
+    const Remedies remedies = FindRemedies(misfit);
+    ways.insert(ways.end(), {remedies.by_hand, remedies.rebalance, remedies.weaken});
+    // A stop is the last resort, for when no other command is likely to help.
+    if (!is_lost_ && remedies.weaken.empty() && (remedies.rebalance.empty() || has_roomy_node_))
+      ways.push_back(StopInPlace());
+    std::erase(ways, "");
+    return absl::StrJoin(ways, "; or ");
+  }
+
+ private:
+  struct Remedies {
+    std::string by_hand = "add a node that fits";
+    std::string rebalance{};
+    std::string weaken{};
+  };
+
+  Remedies FindRemedies(Misfit misfit) {
     switch (misfit) {
       case Misfit::kCordoned:
-        return AwaitNode();
+        return {"repair or add a node"};
       case Misfit::kLabels:
-        return Weaken(misfit, &MisfitAdvisor::RelaxSelector);
+        return Weaken(misfit, [&](NodeId node) { return RelaxSelector(node); });
       case Misfit::kTaint:
-        return Weaken(misfit, &MisfitAdvisor::TolerateTaints);
+        return Weaken(misfit, [&](NodeId node) { return TolerateTaints(node); });
       case Misfit::kReserved:
-        return Weaken(misfit, &MisfitAdvisor::ShareNode);
+        return Weaken(misfit, [&](NodeId node) { return ShareNode(node); });
       case Misfit::kCpu:
-        return Or(AllowRestart(editor_, guest_));
+        return Weaken(misfit, [&](NodeId) { return AllowRestart(editor_, guest_); });
+      // A node that has the capacity can only be closed by a group rule, which is checked later.
       case Misfit::kVcpu:
       case Misfit::kMemory:
       case Misfit::kDisk:
@@ -118,21 +138,20 @@ class MisfitAdvisor {
       case Misfit::kCellResource:
       case Misfit::kDeviceLocality:
       case Misfit::kGroup:
-        return Weaken(Misfit::kGroup, &MisfitAdvisor::RelaxGroup);
+        return Weaken(Misfit::kGroup, [&](NodeId node) { return RelaxGroup(node); });
       case Misfit::kPoolReach:
-        return GiveUp("give another node access to the pool");
+        return {"give another node access to the pool"};
       case Misfit::kPoolCapacity:
-        return GiveUp("add capacity to the pool");
+        return {"add capacity to the pool"};
       case Misfit::kFilter:
-        return GiveUp("wait until the filter admits a node");
+        return {"wait until the filter admits a node"};
       case Misfit::kFailoverReserve:  // moves may use it
       case Misfit::kNone:
         break;
     }
-    return GiveUp("add a node that fits");
+    return {};
   }
 
- private:
   MoveRules RulesOfMove() const {
     return {.reason = is_lost_ ? PlacementReason::kRecovery : PlacementReason::kDrain,
             .restarts_on =
@@ -161,67 +180,77 @@ class MisfitAdvisor {
            Fleet::IdOfRow(row) != guest_.vm.node;
   }
 
-  // Returns the first node that has the capacity, and rejects the VM for that reason.
-  NodeId FindRejectingNode(Misfit misfit) {
+  // Returns the first node that has the capacity, and that only this kind of rule closes. A plug-in
+  // expects no node that another filter rejects, so it is not asked.
+  NodeId FindNodeBehind(Misfit rule) {
     const Query query(editor_.state().engine(), claim_);
     for (size_t row = 0; row < fleet_.rows(); ++row) {
       const NodeId node = Fleet::IdOfRow(row);
       if (!TakesVms(row) || !fleet_.HasRoom(node, size_)) continue;
       has_roomy_node_ = true;
-      if (query.Check(node).misfit != misfit) continue;
+      const auto is_other_obstacle = [&](const Constraints::Hard& hard) {
+        return hard.reason != rule && hard.reason != Misfit::kFilter &&
+               hard.constraint->Violations(row) > 0;
+      };
+      if (query.Check(node).misfit != rule ||
+          std::ranges::any_of(query.constraints().hard(), is_other_obstacle))
+        continue;
       editor_.agenda().WaitFor(NodeTopic(node));
+      editor_.agenda().WaitFor(GuestsTopic(node));
       return node;
     }
     return kNoNode;
   }
 
-  // A rule is weakened only if that opens a node with the capacity. Group rules are checked after
-  // the capacity, so making room on another node may do instead.
-  std::string Weaken(Misfit rule, std::string (MisfitAdvisor::*relax)(NodeId)) {
-    const NodeId node = FindRejectingNode(rule);
-    const bool may_make_room = is_lost_ && rule == Misfit::kGroup && CanGatherRoom();
-    const std::string step = node == kNoNode ? "" : (this->*relax)(node);
-    if (step.empty()) return MakeRoom();
-    return may_make_room ? absl::StrCat(Or(kMakeRoomForLostVms), "; or, ", step) : Or(step);
-  }
-
-  std::string Or(absl::string_view step) const {
-    return absl::StrCat(is_lost_ ? "wait for its host" : "add a node that fits",
-                        step.empty() ? "" : ", or, ", step);
+  Remedies Weaken(Misfit rule, absl::FunctionRef<std::string(NodeId)> relax) {
+    const NodeId node = FindNodeBehind(rule);
+    Remedies remedies;
+    if (rule == Misfit::kGroup || !has_roomy_node_) remedies.rebalance = GatherRoom();
+    if (node != kNoNode) remedies.weaken = relax(node);
+    if (node == kNoNode && remedies.rebalance.empty())
+      remedies.by_hand = "free capacity for it, or add a node that fits";
+    return remedies;
   }
 
   // A rollout's fallback is fixed, and draining its node by hand would keep the node cordoned.
-  std::string GiveUp(absl::string_view remedy) const {
-    if (is_lost_) return absl::StrCat(remedy, "; or wait for its host");
-    if (CheckStoppable(editor_, guest_)) return std::string(remedy);
-    if (operation_.rollout() != 0)
-      return absl::StrCat(remedy, "; or, ", AllowStop(editor_, guest_));
-    return absl::StrCat(
-        remedy, "; or, to keep the VMs that cannot leave stopped until the uncordon, ",
-        Run("node drain", fleet_.name(NodeId{operation_.node()}), " --fallback stop"));
+  std::string StopInPlace() const {
+    if (operation_.rollout() != 0 || CheckStoppable(editor_, guest_))
+      return AllowStop(editor_, guest_);
+    return "to keep the VMs that cannot leave stopped until the uncordon, " +
+           Run("node drain", fleet_.name(NodeId{operation_.node()}), " --fallback stop");
   }
 
-  std::string AwaitNode() const {
-    for (size_t row = 0; row < fleet_.rows(); ++row) {
+  // Names a node that would fit if it were in service, if possible one that only needs an uncordon.
+  std::string FindAbsentNode() const {
+    constexpr int kMaxTrials = 64;
+    std::string wait;
+    int trials = 0;
+    for (size_t row = 0; row < fleet_.rows() && trials < kMaxTrials; ++row) {
       const NodeId node = Fleet::IdOfRow(row);
-      if (!fleet_.room(row).is_node() || !fleet_.is_cordoned(node) || node == guest_.vm.node)
+      if (!fleet_.room(row).is_node() || !fleet_.room(row).cordoned || node == guest_.vm.node ||
+          !fleet_.HasRoom(node, size_) ||
+          FindOperation(editor_, stored::Operation::DRAIN, node) != 0)
         continue;
-      const stored::NodeRecord& record = editor_.table().node(node);
-      if (!fleet_.HasRoom(node, size_) || !IsHealthy(record) || record.in_maintenance() ||
-          record.cordoned_by() != 0 || FindOperation(editor_, stored::Operation::DRAIN, node) != 0)
+      ++trials;
+      const bool is_cordoned = fleet_.is_cordoned(node);
+      Transaction trial(editor_.state().engine().journal);
+      AssumeInService(editor_, trial, node);
+      if (CheckNode(editor_.state().engine(), claim_, node, CheckFor::kPlacement) != Misfit::kNone)
         continue;
-      editor_.state().ledger().SetCordoned(node, false);
-      const Misfit misfit = CheckNode(editor_.state().engine(), claim_, node, CheckFor::kPlacement);
-      editor_.state().ledger().SetCordoned(node, true);
-      if (misfit != Misfit::kNone) continue;
       editor_.agenda().WaitFor(NodeTopic(node));
-      return GiveUp(absl::StrCat("once ", editor_.Describe(node), " is ready for VMs, ",
-                                 Run("node uncordon", fleet_.name(node))));
+      const stored::NodeRecord& record = editor_.table().node(node);
+      if (is_cordoned && IsHealthy(record) && !record.in_maintenance() &&
+          record.cordoned_by() == 0) {
+        return absl::StrCat("once ", editor_.Describe(node), " is ready for VMs, ",
+                            Run("node uncordon", fleet_.name(node)));
+      }
+      if (wait.empty())
+        wait = absl::StrCat("wait until ", editor_.Describe(node), " is back in service");
     }
-    return GiveUp("repair or add a node");
+    return wait;
   }
 
-  std::string RelaxSelector(NodeId node) {
+  std::string RelaxSelector(NodeId node) const {
     const ProfileView attributes = fleet_.attributes(Fleet::RowOf(node));
     std::set<std::string> keys;
     for (const LabelExpression& expression : claim_.vm->required) {
@@ -232,7 +261,7 @@ class MisfitAdvisor {
     return "to weaken its selector, " + SetVm(guest_, flags);
   }
 
-  std::string TolerateTaints(NodeId node) {
+  std::string TolerateTaints(NodeId node) const {
     std::string flags;
     for (const Taint& taint : fleet_.attributes(Fleet::RowOf(node)).taints()) {
       if (taint.effect != TaintEffect::kNoSchedule || Tolerates(claim_.vm->tolerations, taint))
@@ -244,7 +273,7 @@ class MisfitAdvisor {
                         SetVm(guest_, flags));
   }
 
-  std::string ShareNode(NodeId node) {
+  std::string ShareNode(NodeId node) const {
     return absl::StrCat(
         "to weaken the reservation of ", editor_.Describe(node), " for all VMs of this tenant, ",
         Run("node set", fleet_.name(node), Flag("--reserved-for", TenantOf(guest_))));
@@ -296,23 +325,22 @@ class MisfitAdvisor {
     return has_large_node && free[0] >= size[0] && free[1] >= size[1];
   }
 
-  // The goal `defragment` knows only a size, so it gains nothing once any node has that capacity.
-  std::string MakeRoom() const {
+  // The goal `load` begins with the VMs of blocked recoveries, and follows all their rules.
+  // `defragment` knows only a size.
+  std::string GatherRoom() const {
+    const std::string step = "to make room by live migrations, run blixardctl rebalance --goal ";
+    if (!CanGatherRoom()) return "";
+    if (is_lost_) return step + "load --apply";
+    if (size_.other_count > 0 || size_.device_share != kWholeDevice) return "";
     const Resources& size = size_.resources;
     const std::string memory = size.memory_mib % 1024 == 0 ? absl::StrCat(size.memory_mib / 1024)
                                                            : absl::StrCat(size.memory_mib, "MiB");
-    const bool is_plain_size = size_.other_count == 0 && size_.device_share == kWholeDevice;
-    if (!CanGatherRoom()) return GiveUp("free capacity, or add a node that fits");
-    if (is_lost_) return Or(kMakeRoomForLostVms);
-    if (has_roomy_node_ || !is_plain_size) return GiveUp("free capacity on a node that it may use");
-    std::string step = absl::StrFormat(
-        "to make room by live migrations, run blixardctl rebalance --goal defragment --apply "
-        "--vcpu %.10g --memory-gib %s",
-        size.vcpu_milli / 1000.0, memory);
-    if (size.disk_gib > 0) absl::StrAppend(&step, " --disk-gib ", size.disk_gib);
-    if (size_.cells > 0) absl::StrAppend(&step, " --numa-cells ", size_.cells);
-    if (size_.devices > 0) absl::StrAppend(&step, " --gpus ", size_.devices);
-    return Or(step);
+    std::string flags =
+        absl::StrFormat("--vcpu %.10g --memory-gib %s", size.vcpu_milli / 1000.0, memory);
+    if (size.disk_gib > 0) absl::StrAppend(&flags, " --disk-gib ", size.disk_gib);
+    if (size_.cells > 0) absl::StrAppend(&flags, " --numa-cells ", size_.cells);
+    if (size_.devices > 0) absl::StrAppend(&flags, " --gpus ", size_.devices);
+    return step + "defragment --apply " + flags;
   }
 
   const Editor& editor_;

@@ -46,6 +46,9 @@ std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node);
 std::optional<Blocker> FindPassingShortage(const Editor& editor, uint64_t drain,
                                            const PlacedVmRecord& guest);
 
+// Makes the node uncordoned and available until `trial` is rolled back.
+void AssumeInService(const Editor& editor, Transaction& trial, NodeId node);
+
 // The quorum is in spare_quorum.h.
 
 }  // namespace blixard::scheduler::lifecycle

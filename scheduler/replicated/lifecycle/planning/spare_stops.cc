@@ -25,17 +25,6 @@ Blocker AwaitReturn(const PlacedVmRecord& guest, const stored::Maintenance::Node
                    "\" returns from its maintenance");
 }
 
-void AssumeInService(const Editor& editor, Transaction& trial, NodeId node) {
-  Ledger& ledger = editor.state().ledger();
-  trial.OnRollback([&ledger, node, was_cordoned = ledger.fleet().is_cordoned(node),
-                    was_unavailable = ledger.fleet().is_unavailable(node)] {
-    ledger.SetCordoned(node, was_cordoned);
-    ledger.SetUnavailable(node, was_unavailable);
-  });
-  ledger.SetCordoned(node, false);
-  ledger.SetUnavailable(node, false);
-}
-
 // Returns whether any guest is on its way off a node.
 bool AssumeDepartures(const Editor& editor, Transaction& trial) {
   bool has_any = false;
@@ -57,6 +46,17 @@ bool AssumeDepartures(const Editor& editor, Transaction& trial) {
 }
 
 }  // namespace
+
+void AssumeInService(const Editor& editor, Transaction& trial, NodeId node) {
+  Ledger& ledger = editor.state().ledger();
+  trial.OnRollback([&ledger, node, was_cordoned = ledger.fleet().is_cordoned(node),
+                    was_unavailable = ledger.fleet().is_unavailable(node)] {
+    ledger.SetCordoned(node, was_cordoned);
+    ledger.SetUnavailable(node, was_unavailable);
+  });
+  ledger.SetCordoned(node, false);
+  ledger.SetUnavailable(node, false);
+}
 
 std::optional<Blocker> FindPassingShortage(const Editor& editor, uint64_t drain,
                                            const PlacedVmRecord& guest) {
@@ -99,8 +99,10 @@ std::optional<Blocker> FindPassingShortage(const Editor& editor, uint64_t drain,
       const NodeId node{static_cast<uint32_t>(id)};
       if (editor.fleet().is_cordoned(node)) continue;
       absent[node] =
-          WithCause(FailedHost(node), BlockedBy(guest.record, "no other node fits while ",
-                                                editor.Describe(node), " is not heard"));
+          WithCause(FailedHost(node),
+                    BlockedBy(guest.record, "no other node fits while ", editor.Describe(node),
+                              " is not heard; bring it back, or the fallback applies once it is "
+                              "cordoned or fenced"));
     }
   }
   for (const auto& [node, why] : absent) AssumeInService(editor, trial, node);
