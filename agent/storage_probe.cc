@@ -65,7 +65,8 @@ StorageStatus StorageProbe::Poll(Clock::time_point now) {
   StorageStatus status;
   if (!silent.empty()) {
     status.problem =
-        absl::StrCat("the storage of ", absl::StrJoin(silent, ", "), " does not respond");
+        absl::StrCat("the storage of ", absl::StrJoin(silent, ", "),
+                     " does not respond; repair it, since the guests that use it are stalled");
   }
   if (!low.empty()) {
     status.low_space = absl::StrCat("the storage of ", absl::StrJoin(low, ", "),

@@ -21,6 +21,8 @@
 namespace blixard::agent {
 namespace {
 
+const std::string kRepair = "; repair it, since the guests that use it are stalled";
+
 // Every measurement blocks until the test answers it.
 class ScriptedStorage {
  public:
@@ -87,8 +89,9 @@ class StorageProbeTest : public ::testing::Test {
 
 TEST_F(StorageProbeTest, DirectoryIsAProblemFromAMinuteOfSilenceUntilItAnswers) {
   EXPECT_EQ(PollAfter(std::chrono::seconds(59)).problem, "");
-  EXPECT_EQ(PollAfter(std::chrono::seconds(1)).problem, "the storage of /a, /b does not respond");
-  EXPECT_EQ(Answer("/a", 50).problem, "the storage of /b does not respond");
+  EXPECT_EQ(PollAfter(std::chrono::seconds(1)).problem,
+            "the storage of /a, /b does not respond" + kRepair);
+  EXPECT_EQ(Answer("/a", 50).problem, "the storage of /b does not respond" + kRepair);
   EXPECT_EQ(Answer("/b", 50), StorageStatus());
 }
 
@@ -100,9 +103,10 @@ TEST_F(StorageProbeTest, ErrorIsAnAnswer) {
 
 TEST_F(StorageProbeTest, HungDirectoryGetsNoSecondMeasurementEvenIfItIsWatchedAgain) {
   probe_.Watch({"/b"});
-  EXPECT_EQ(PollAfter(std::chrono::hours(1)).problem, "the storage of /b does not respond");
+  EXPECT_EQ(PollAfter(std::chrono::hours(1)).problem,
+            "the storage of /b does not respond" + kRepair);
   probe_.Watch({"/a", "/b"});
-  EXPECT_EQ(Answer("/b", 50).problem, "the storage of /a does not respond");
+  EXPECT_EQ(Answer("/b", 50).problem, "the storage of /a does not respond" + kRepair);
   Answer("/b", 50);
   EXPECT_EQ(storage_->calls("/a"), 1);
 }
