@@ -105,8 +105,8 @@ OPERATIONS_MUTANTS = [
         "kF4ForgetsRecentFences",
         "fenced hosts do not count toward a mass failure",
         "store:node_failures.cc",
-        "const bool is_recent = now <",
-        "const bool is_recent = !BUG && now <",
+        "if (now >= until) continue;",
+        "if (BUG || now >= until) continue;",
     ),
     _mutant(
         "kF5StartsRestoredRequests",
