@@ -123,6 +123,7 @@ class GangSearch {
     // If every member is needed, the quota does not depend on the arrangement.
     is_over_quota_ |= spare_ == 0 && decision.verdict == Decision::Verdict::kOverQuota;
     if (at.spare == 0 || (decision.is_placed() && !backtracks_)) return false;
+    if (decision.is_placed() && vm.is_running) return false;  // Finish would adopt it anyway
     decision = {};
     return Place({at.depth + 1, at.spare - 1}, vm.claim.excluded_rows);
   }

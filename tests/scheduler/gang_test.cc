@@ -1,5 +1,7 @@
 // Gangs and counts: known cases, and small seeded ones against an exhaustive search.
 
+#include "scheduler/planners/gang.h"
+
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -100,6 +102,30 @@ TEST_F(GangTest, AVmThatTheCallerRejectsLateIsNotBooked) {
   EXPECT_EQ(PlanBatch(engine, {.vms = 5, .at_least = 4}, batch), BatchEnd::kCommitted);
   EXPECT_EQ(batch.placed, (std::vector<size_t>{1, 2, 3, 4}));
   EXPECT_EQ(scheduler_.tenants().used({}).vcpu_milli, 32'000U);
+}
+
+// A running VM is adopted in any case, so the others can take neither its room nor another domain.
+TEST_F(GangTest, ARunningMemberIsNeverLeftOutToFitTheOthers) {
+  const NodeId small = Add({"small", Size(8, 64)});
+  const auto plan = [&](const PlaceRequest& running, const PlaceRequest& added) {
+    Engine engine(scheduler_.ledger(), {});
+    Transaction transaction(engine.journal);
+    const auto claim = [&](const PlaceRequest& vm) {
+      return transaction.Resolve({.vm = vm.vm, .groups = vm.groups}).value();
+    };
+    const std::array<VmToPlace, 3> vms = {
+        {{.claim = claim(running), .node = small, .is_running = true},
+         {.claim = claim(added)},
+         {.claim = claim(added)}}};
+    return PlanGang(engine, transaction, vms, 2, [] { return false; }).end;
+  };
+  EXPECT_EQ(plan({.vm = {Size(8)}}, {.vm = {Size(4)}}), GangPlan::End::kNoFit);
+  EXPECT_EQ(plan({.vm = {Size(4)}}, {.vm = {Size(4)}}), GangPlan::End::kPlaced);
+
+  Add({"large", Size(64, 64)});
+  DefineGroup({{kTogether}});
+  EXPECT_EQ(plan({.vm = {Size(8)}, .groups = {"g"}}, {.vm = {Size(4)}, .groups = {"g"}}),
+            GangPlan::End::kNoFit);
 }
 
 // A tight packing problem with 2 to 5 nodes and 3 to 8 VMs, and a solver that tries every node and
