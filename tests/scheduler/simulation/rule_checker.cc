@@ -88,13 +88,19 @@ size_t RuleChecker::Follow(const stored::Decision& decision) {
   for (const stored::Definition& record : decision.definitions()) {
     definitions_[{static_cast<DefinitionKind>(record.kind()), record.name()}] = record.value();
   }
+  const auto model = [&](const stored::Vm& record) {
+    return ModelVm{text(record.tenant()), NeedsFrom(text(record.needs())), PlacementOf(record)};
+  };
+  ModelVms adopted;
+  for (const stored::Vm& record : decision.added_vms()) {
+    if (record.adopted()) adopted[VmId{record.id()}] = model(record);
+  }
   size_t checked = 0;
   for (const stored::Vm& record : decision.added_vms()) {
-    const ModelVm& vm = vms_[VmId{record.id()}] = {
-        text(record.tenant()), NeedsFrom(text(record.needs())), PlacementOf(record)};
-    if (record.adopted()) continue;
+    const ModelVm& vm = vms_[VmId{record.id()}] = model(record);
+    if (adopted.erase(vm.placement.id) > 0) continue;
     CHECK(MayUse(nodes_.at(vm.placement.node), vm.tenant, vm.needs.vm));
-    Check(vm);
+    Check(vm, adopted);
     ++checked;
   }
   for (const stored::Vm& record : decision.changed_vms()) {
@@ -109,13 +115,16 @@ size_t RuleChecker::Follow(const stored::Decision& decision) {
   return checked;
 }
 
-void RuleChecker::Check(const ModelVm& vm) const {
+void RuleChecker::Check(const ModelVm& vm, const ModelVms& adopted) const {
   CheckNode(vm, {});
   CheckQuota(vm, {});
   for (const std::string& group : vm.needs.groups) {
     const auto rules = DecodeRules(definitions_.at({DefinitionKind::kGroup, group})).value();
     for (const GroupRule& rule : rules) {
-      if (rule.required) CheckRule(vm, group, rule);
+      // A decision lists its VMs in request order, but the search for a gang books running VMs
+      // first.
+      CHECK(!rule.required || Obeys(vm, group, rule, {}) || Obeys(vm, group, rule, adopted))
+          << group;
     }
   }
 }
@@ -165,26 +174,27 @@ void RuleChecker::CheckQuota(const ModelVm& vm, const ModelVm& before) const {
   CHECK(now.memory_mib <= had.memory_mib || used.memory_mib <= quota.memory_mib);
 }
 
-void RuleChecker::CheckRule(const ModelVm& vm, const std::string& group,
-                            const GroupRule& rule) const {
+bool RuleChecker::Obeys(const ModelVm& vm, const std::string& group, const GroupRule& rule,
+                        const ModelVms& adopted) const {
   std::map<std::string, uint32_t> others;  // by domain that the VM may use
   for (const auto& [id, node] : nodes_) {
     if (!MayUse(node, vm.tenant, vm.needs.vm)) continue;
     if (const auto domain = DomainOf(node, rule)) others[*domain] = 0;
   }
   uint32_t total = 0;
-  for (const auto& [id, other] : vms_) {
-    const auto domain = DomainOf(nodes_.at(other.placement.node), rule);
-    if (&other == &vm || !domain || std::ranges::count(other.needs.groups, group) == 0) continue;
-    if (others.contains(*domain)) ++others[*domain];
-    ++total;
+  for (const ModelVms* vms : {&vms_, &adopted}) {
+    for (const auto& [id, other] : *vms) {
+      const auto domain = DomainOf(nodes_.at(other.placement.node), rule);
+      if (&other == &vm || !domain || std::ranges::count(other.needs.groups, group) == 0) continue;
+      if (others.contains(*domain)) ++others[*domain];
+      ++total;
+    }
   }
   const uint32_t here = others.at(DomainOf(nodes_.at(vm.placement.node), rule).value());
-  CHECK(rule.kind != GroupRuleKind::kTogether || here > 0 || total == 0) << group;
-  CHECK(rule.kind != GroupRuleKind::kApart || here == 0) << group;
-  for (const auto& [domain, members] : others) {
-    CHECK(rule.kind != GroupRuleKind::kSpread || here + 1 <= members + rule.max_skew) << group;
-  }
+  if (rule.kind == GroupRuleKind::kTogether) return here > 0 || total == 0;
+  if (rule.kind == GroupRuleKind::kApart) return here == 0;
+  return std::ranges::all_of(
+      others, [&](const auto& domain) { return here + 1 <= domain.second + rule.max_skew; });
 }
 
 }  // namespace blixard::scheduler

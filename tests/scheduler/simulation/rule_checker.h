@@ -28,16 +28,19 @@ class RuleChecker {
     VmNeeds needs;
     VmPlacement placement;
   };
+  using ModelVms = std::map<VmId, ModelVm>;
 
   size_t Follow(const stored::Decision& decision);
   // These check what `vm` has beyond `before`, which is empty for a new VM.
   void CheckNode(const ModelVm& vm, const ModelVm& before) const;
   void CheckQuota(const ModelVm& vm, const ModelVm& before) const;
-  void CheckRule(const ModelVm& vm, const std::string& group, const GroupRule& rule) const;
-  void Check(const ModelVm& vm) const;  // it is already in vms_
+  // `vm` is already in vms_. `adopted` has the VMs that its decision adopts further on.
+  void Check(const ModelVm& vm, const ModelVms& adopted) const;
+  bool Obeys(const ModelVm& vm, const std::string& group, const GroupRule& rule,
+             const ModelVms& adopted) const;
 
   std::map<NodeId, NodeSpec> nodes_;
-  std::map<VmId, ModelVm> vms_;
+  ModelVms vms_;
   Definitions definitions_;
 };
 
