@@ -18,17 +18,18 @@ from supervisor import expect, say, supervise, wait_for
 from system_host import SystemHost, install_packages, shell
 
 BUILT = Path(sys.argv[1])
-MANUAL = "".join(Path(f"docs/{page}.md").read_text() for page in ("agent", "templates", "guests"))
+MANUAL = "".join(Path(f"docs/{page}.md").read_text() for page in ("agent", "setup", "templates", "guests"))
 VMS, TEMPLATES = Path("/srv/vms"), Path("/etc/blixard/templates")
 SMALL = "--vcpu 1 --memory-gib 32MiB"
+# The hosts share this machine's files, and have no systemd.
+STAND_INS = 'ssh() { shift; (eval "$*"); }; scp() { :; }; systemctl() { :; }'
 
 
 def follow(text: str, **variables: object) -> str:
-    """Runs the manual's one block of commands that contains `text`. The hosts have no apt or systemd."""
+    """Runs the manual's one block of commands that contains `text`."""
     [block] = [each for each in re.findall(r"```sh\n(.*?)```", MANUAL, re.S) if text in each]
-    lines = [line for line in block.splitlines() if not re.search("apt-get|systemctl", line)]
-    script = "\n".join(lines).replace("sudo ", "").replace("--vcpu 2 --memory-gib 4", SMALL)
-    return shell(f"cd\n{script}", **variables)
+    script = block.replace("sudo ", "").replace("--vcpu 2 --memory-gib 4", SMALL)
+    return shell(f"{STAND_INS}\ncd\n{script}", **variables)
 
 
 def await_output(command: str, pattern: str) -> str:
@@ -100,7 +101,7 @@ class Scenarios:
         self.lab.call("cluster", "settings", "--restart-backoff-seconds=1", "--load-interval-seconds=3")
         assemble(directory / "guest.img", "STORE")
         shell("cd; qemu-img convert -O qcow2 guest.img download.qcow2")
-        for step in "storage.conf", "type bridge", "2770":
+        for step in "storage.conf", "type bridge", "2770", "--default-storage":
             follow(step)
         self.hosts = {}
         for name in "ab":  # in turn, so that QEMU is probed once
