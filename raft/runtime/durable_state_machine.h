@@ -71,7 +71,7 @@ class DurableStateMachine : public StateMachine {
 
   // As StateMachine::Freeze, for a full snapshot. The view omits the last entry and the outcomes,
   // which differ between replicas. With checkpoints, its WriteTo is called twice, first to measure
-  // it.
+  // it, and must write the same bytes both times.
   virtual std::unique_ptr<StateView> FreezeDatabase() = 0;
 
   // As StateMachine::Restore, in one transaction that needs no sync. That transaction also stores

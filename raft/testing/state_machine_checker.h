@@ -89,8 +89,8 @@ struct CheckerOptions {
 };
 
 // Stops at the first run that fails. Prints each seed to standard error first, since a bug may
-// crash the process. Errors: kInternal: a bug. The message names the seed, the replica's first
-// entry that differs or breaks
+// crash the process.
+// kInternal: a bug. The message names the seed, the replica's first entry that differs or breaks
 //   the invariant, and what was done to that replica.
 // kInvalidArgument: a missing function or state machine, an invalid `config`, no runs, or a request
 //   that a Replica would refuse for its size.
