@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
@@ -308,8 +309,12 @@ TEST_F(CheckpointTest, FailedSyncStopsTheReplicaAndLeavesNoMark) {
   const LogIndex synced = Checkpoint();
   AddMore(1);
   database_.SetError(&CounterDatabase::sync_error, absl::ResourceExhaustedError("disk is full"));
-  At(1).Request({.kind = ReplicaRequest::Kind::kTakeSnapshot});
-  EXPECT_EQ(AwaitFailure(), absl::ResourceExhaustedError("disk is full"));
+  std::future<absl::Status> failure = processes_[1]->failure.get_future();
+  Await([&] {  // the request is ignored while Checkpoint's last snapshot is still being written
+    At(1).Request({.kind = ReplicaRequest::Kind::kTakeSnapshot});
+    return failure.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+  });
+  EXPECT_EQ(failure.get(), absl::ResourceExhaustedError("disk is full"));
   EXPECT_EQ(NewestSnapshot().last.index, synced);
 }
 
