@@ -93,7 +93,9 @@ class RemovalTest(WorkstationTest):
         line = ["env", f"PATH={self.home}/bin:{os.defpath}", "sh", "-ec", command]
         log = self.home / "ssh.log"
         log.write_text("")
-        if re.search(" cluster (remove|add|promote) ", command):  # refused while a replica catches up
+        # A member change is refused while a replica catches up. A drain does not use a new node until its agent has
+        # reported its guests, which no command shows.
+        if re.search(" (cluster (remove|add|promote)|node drain) ", command):
             eventually(lambda: self.attempt(*line).returncode == 0)
         else:
             self.execute(*line)
