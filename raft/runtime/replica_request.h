@@ -23,7 +23,8 @@ struct ReplicaRequest {
     kTransfer,
     kForgetLeader,  // the leader is known to be gone
     kCampaign,      // stand for election now
-    kTakeSnapshot,  // of what is applied now; ends when it is ordered
+    // Of what is applied now; ends when it is ordered. Has no effect while another is being taken.
+    kTakeSnapshot,
   };
 
   Kind kind = Kind::kCampaign;
