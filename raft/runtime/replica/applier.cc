@@ -99,7 +99,6 @@ void Applier::ApplyOne(ApplyItem& item, ApplyTask& task) {
     latencies_.Record(Stage::kAnswer, {.begin_ns = proposal->queued_ns, .end_ns = now_ns});
   }
   item.batch->End(ProposalEnd::kCommitted);
-  item.batch.Reset();
 }
 
 void Applier::SetApplied(EntryId last) {

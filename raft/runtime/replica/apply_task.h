@@ -20,6 +20,7 @@
 namespace blixard::raft {
 
 // A committed entry, and the proposals waiting for it if this replica proposed it in this life.
+// The batch returns to the loop with its task, and is empty once its proposals have ended.
 struct ApplyItem {
   Entry entry;
   memory::Pooled<ProposalBatch> batch;

@@ -13,6 +13,8 @@ namespace {
 
 // Requests looked at for one entry; the rest of the backlog goes into the next ones.
 constexpr size_t kMaxRequestsPerEntry = 1024;
+// More than these return to the pool, where TrimIdle can free them.
+constexpr size_t kMaxSpareBatches = 64;
 
 // Where commits take longer, the network is what they wait for, and one more costs it nothing.
 constexpr uint64_t kQuickCommitNs = 2'000'000;
@@ -32,8 +34,7 @@ ProposalPipeline::ProposalPipeline(const ReplicaConfig& config, RawNode& node, P
       node_(node),
       planner_(planner),
       latencies_(latencies),
-      batches_(kBatchBudget.pool,
-               kBatchBudget.Configure({.min_size = 64, .exempt_from_registry_seal = true})) {}
+      batches_(kBatchBudget.pool, kBatchBudget.Configure({.exempt_from_registry_seal = true})) {}
 
 bool ProposalPipeline::wants_proposals() const {
   if (node_.role() != Role::kLeader) return backlog_.empty();
@@ -104,6 +105,12 @@ memory::Pooled<ProposalBatch> ProposalPipeline::TakeBatchOf(EntryId entry) {
   const uint64_t sample_ns = std::min(commit_ns_ - std::min(commit_ns_, write_ns_), 2 * kNearNs);
   distance_ns_ = (7 * distance_ns_ + sample_ns) / 8;
   return pending_.pop_front();
+}
+
+void ProposalPipeline::ReuseBatch(memory::Pooled<ProposalBatch> batch) {
+  CHECK(batch->proposals.empty()) << "proposals of entry " << batch->entry.index
+                                  << " have not ended";
+  if (spare_batches_.size() < kMaxSpareBatches) spare_batches_.push_back(std::move(batch));
 }
 
 void ProposalPipeline::EndAll() {
@@ -206,6 +213,10 @@ bool ProposalPipeline::HasRoomForAnEntry(const ApplyState& state) {
   if (IsGathering()) return false;
   if (state.waiting_bytes >= config_.max_unapplied_bytes) return false;
   if (node_.UncommittedBytesLeft() < config_.max_batch_bytes) return false;
+  if (!next_batch_ && !spare_batches_.empty()) {
+    next_batch_ = std::move(spare_batches_.back());
+    spare_batches_.pop_back();
+  }
   if (!next_batch_) next_batch_ = batches_.Acquire();
   if (!next_batch_) return false;
   if (task_.payload && task_.payload.unique()) return true;

@@ -51,6 +51,8 @@ class ProposalPipeline {
 
   // The proposals of a committed entry; empty if they were not proposed here, or were ended.
   memory::Pooled<ProposalBatch> TakeBatchOf(EntryId entry);
+  // Takes such a batch back after its proposals have ended.
+  void ReuseBatch(memory::Pooled<ProposalBatch> batch);
   // Tell how long the latest write of entries took, and the state machine for the latest task.
   void OnWrite(uint64_t write_ns) { write_ns_ = write_ns; }
   void OnApplied(uint64_t state_machine_ns) { state_machine_ns_ = state_machine_ns; }
@@ -109,6 +111,9 @@ class ProposalPipeline {
   size_t backlog_done_ = 0;                            // of it, already proposed
   Fifo<memory::Pooled<ProposalBatch>> pending_;        // proposed, not yet committed; by index
   memory::Pooled<ProposalBatch> next_batch_;           // for the entry planned next
+  // Several threads take turns in the loop. Returned to the pool, batches would drift into one
+  // thread's cache while another builds new ones, for thousands of proposals.
+  std::vector<memory::Pooled<ProposalBatch>> spare_batches_;
 
   // A wave is the proposals that have gathered together. It may need several entries.
   size_t newest_wave_ = 0;

@@ -61,7 +61,8 @@ void ReplicaLoop::CompleteApply(ApplyTask& task) {
   unapplied_bytes_ -= task.payload_bytes;
   applied_ = task.applied;
   pipeline_.OnApplied(task.state_machine_ns);
-  for (const ApplyItem& item : task.items) {
+  for (ApplyItem& item : task.items) {
+    if (item.batch) pipeline_.ReuseBatch(std::move(item.batch));
     if (item.entry.type != EntryType::kConfiguration) continue;
     const Configuration now = node_->ApplyConfigurationChange(item.entry);
     tell_members_(now);

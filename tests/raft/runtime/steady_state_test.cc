@@ -1,10 +1,13 @@
 // In steady state a proposal goes from the queue over the disk into the state machine without one
-// heap allocation. One voter, so that every step runs on this thread, where it is counted.
+// heap allocation. One voter, so that every step can run on this thread, where it is counted.
 #include <gtest/gtest.h>
 
 #include <filesystem>
 #include <memory>
+#include <optional>
+#include <semaphore>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "memory_optimization/allocation_denial.h"
@@ -64,7 +67,48 @@ void MakeBlocks(size_t count) {
   }
 }
 
-TEST(SteadyStateTest, LoneProposalsAllocateNothing) {
+// Fills the public pool beyond what two threads can cache, as an embedder may.
+void MakeProposals(size_t count) {
+  std::vector<memory::Pooled<RaftProposal>> proposals(count);
+  for (memory::Pooled<RaftProposal>& proposal : proposals) {
+    proposal = AcquireRaftProposal();
+    proposal->request.reserve(kRequest.size());
+    proposal->outcome.reserve(kRequest.size());
+  }
+}
+
+// Runs each task on one other thread, and waits for it without allocating.
+class ApplyThread {
+ public:
+  explicit ApplyThread(Applier& applier)
+      : thread_([this, &applier] {
+          for (started_.acquire(); task_ != nullptr; started_.acquire()) {
+            applier.Run(*task_);
+            finished_.release();
+          }
+        }) {}
+  ~ApplyThread() {
+    task_ = nullptr;
+    started_.release();
+    thread_.join();
+  }
+
+  void Run(ApplyTask& task) {
+    task_ = &task;
+    started_.release();
+    finished_.acquire();
+  }
+
+ private:
+  ApplyTask* task_ = nullptr;
+  std::binary_semaphore started_{0};
+  std::binary_semaphore finished_{0};
+  std::thread thread_;
+};
+
+enum class Applies { kStayInline, kMoveToAnotherThread };
+
+void ExpectNoAllocationsAfterWarmUp(Applies applies) {
   const std::string directory = ::testing::TempDir() + "/steady_state";
   std::filesystem::remove_all(directory);
   PosixFileSystem files;
@@ -91,13 +135,16 @@ TEST(SteadyStateTest, LoneProposalsAllocateNothing) {
                    {.transport = transport, .planner = planner, .latencies = latencies});
   CountingListener listener;
   Inbox::Batch batch;
+  std::optional<ApplyThread> apply_thread;
   // As Replica does it when nothing else waits.
   const auto round = [&] {
     do {
       EXPECT_TRUE(loop.Round(batch, 0).ok());
       writer.Write(loop.appends());
       batch.appended.swap(loop.appends());
-      for (std::unique_ptr<ApplyTask>& task : loop.applies()) applier.Run(*task);
+      for (std::unique_ptr<ApplyTask>& task : loop.applies()) {
+        apply_thread.has_value() ? apply_thread->Run(*task) : applier.Run(*task);
+      }
       batch.applied.swap(loop.applies());
     } while (!batch.appended.empty() || !batch.applied.empty());
   };
@@ -115,12 +162,24 @@ TEST(SteadyStateTest, LoneProposalsAllocateNothing) {
   for (size_t i = 0; i < kProposals; ++i) propose_one();
   ASSERT_EQ(listener.committed(), kProposals);
   ASSERT_LT(loop.node().last_index().value + kProposals, kLogChunkEntries) << "no chunk boundary";
+  if (applies == Applies::kMoveToAnotherThread) {
+    MakeProposals(kProposals);
+    apply_thread.emplace(applier);
+  }
 
   EXPECT_ALLOCATIONS(0, {
     const memory::DenyAllocations denied("a lone proposal");
     for (size_t i = 0; i < kProposals; ++i) propose_one();
   });
   EXPECT_EQ(listener.committed(), 2 * kProposals);
+}
+
+TEST(SteadyStateTest, LoneProposalsAllocateNothing) {
+  ExpectNoAllocationsAfterWarmUp(Applies::kStayInline);
+}
+
+TEST(SteadyStateTest, ApplyingOnAnotherThreadNeedsNoSecondWarmUp) {
+  ExpectNoAllocationsAfterWarmUp(Applies::kMoveToAnotherThread);
 }
 
 }  // namespace
