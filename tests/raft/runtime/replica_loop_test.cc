@@ -170,8 +170,8 @@ class ReplicaLoopTest : public ::testing::Test {
   Answers answers_;
   std::vector<absl::Status> requests_;
   std::vector<EntryId> compacted_;
-  Inbox::Batch batch_;
   std::optional<ReplicaLoop> loop_;
+  Inbox::Batch batch_;  // destroyed first, because its tasks hold objects of the loop's pool
 };
 
 TEST_F(ReplicaLoopTest, ProposalIsStoredThenAppliedThenAnswered) {
