@@ -147,7 +147,11 @@ TEST(SnapshotTest, AbsentFollowerDoesNotMakeTheLeaderHoldItsLog) {
   group.Isolate(leader % 3 + 1, false);
   group.AwaitApplied(500);
   EXPECT_EQ(group.state_machine(leader % 3 + 1).journal(), group.state_machine(leader).journal());
-  EXPECT_GT(group.replica(leader % 3 + 1).Status().node.snapshot_index, LogIndex{300});
+  Replica& follower = group.replica(leader % 3 + 1);
+  EXPECT_GE(follower.Status().counters.snapshots.received, 1U);
+  // It may have received an older snapshot and the log after it, and then takes its own.
+  group.Await([&] { return follower.Status().node.snapshot_index > LogIndex{300}; },
+              "the follower has a recent snapshot");
 }
 
 TEST(SnapshotTest, HeartbeatsGoOnWhileAFeedWaits) {
