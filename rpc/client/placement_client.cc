@@ -13,7 +13,6 @@
 #include "rpc/client/limited_context.h"
 #include "rpc/client/local_client.h"
 #include "rpc/client/open_calls.h"
-#include "rpc/client/recheck.h"
 #include "rpc/client/remote_client.h"
 #include "rpc/client/untyped_call.h"
 #include "rpc/net/host_port.h"
@@ -165,7 +164,6 @@ template void PlacementClient::AskWithoutCopy(const v1::DeleteVmRequest&,
 template <class Request>
 absl::StatusOr<PlacementClient::ResponseTo<Request>> PlacementClient::Ask(Request request) {
   using Response = ResponseTo<Request>;
-  if (absl::Status held = PreparePreconditions(request); !held.ok()) return held;
   absl::StatusOr<Response> result;
   std::promise<void> promise;
   const std::future<void> has_ended = promise.get_future();
@@ -181,16 +179,6 @@ absl::StatusOr<PlacementClient::ResponseTo<Request>> PlacementClient::Ask(Reques
   }
   has_ended.wait();
   return result;
-}
-
-absl::Status PlacementClient::RecheckIfNeeded(google::protobuf::Message& request) {
-  if (internal::HasClientVersion(request)) return internal::Recheck(*this, request);
-  if (cluster_checks_preconditions_) return absl::OkStatus();
-  const absl::StatusOr<bool> checks = internal::ChecksPreconditions(*this);
-  if (!checks.ok()) return checks.status();
-  if (!*checks) return internal::Recheck(*this, request);
-  cluster_checks_preconditions_ = true;
-  return absl::OkStatus();
 }
 
 void PlacementClient::OnCancel() {

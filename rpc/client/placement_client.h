@@ -4,7 +4,6 @@
 #ifndef BLIXARD_RPC_CLIENT_PLACEMENT_CLIENT_H_
 #define BLIXARD_RPC_CLIENT_PLACEMENT_CLIENT_H_
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -174,18 +173,6 @@ class PlacementClient {
   friend class internal::LocalClient;
   absl::Status Invoke(const internal::UntypedCall& call);
   void OnCancel();
-  // Checks and removes the preconditions of `request` if the cluster would not check them.
-  template <class Request>
-  absl::Status PreparePreconditions(Request& request) {
-    if constexpr (requires { request.precondition(); }) {
-      if (request.has_precondition() && request.precondition().ByteSizeLong() > 0)
-        return RecheckIfNeeded(request);
-    } else if constexpr (requires { request.preconditions(); }) {
-      if (!request.preconditions().empty()) return RecheckIfNeeded(request);
-    }
-    return absl::OkStatus();
-  }
-  absl::Status RecheckIfNeeded(google::protobuf::Message& request);
   template <class Request>
   void AskWithoutCopy(const Request& request, Callback<ResponseTo<Request>> done);
 
@@ -193,7 +180,6 @@ class PlacementClient {
   // Exactly one is set. A watch shares it, because `visit` may destroy the client.
   std::shared_ptr<internal::RemoteClient> remote_;
   std::shared_ptr<internal::LocalClient> local_;
-  std::atomic<bool> cluster_checks_preconditions_ = false;
 };
 
 }  // namespace blixard::rpc

@@ -2,9 +2,7 @@
 //
 //   *request.mutable_precondition() = PreconditionOf(vm);
 //
-// The write then fails with kAborted if the object has changed or was replaced. Below feature level
-// 6, a blocking call reads the object again just before it writes, which leaves a short race. A
-// call with a callback fails with kFailedPrecondition there.
+// The write then fails with kAborted if the object has changed or was replaced.
 #ifndef BLIXARD_RPC_CLIENT_PRECONDITIONS_H_
 #define BLIXARD_RPC_CLIENT_PRECONDITIONS_H_
 
@@ -13,8 +11,8 @@
 
 namespace blixard::rpc {
 
-// Each takes an object exactly as a read has returned it. If it has no version, the result has a
-// hash of its spec, which only a blocking call of this library can check.
+// Each takes an object exactly as a read has returned it. An object without a version gives a
+// precondition that always fails.
 v1::Precondition PreconditionOf(const v1::Vm& vm);  // placed or pending
 v1::Precondition PreconditionOf(const v1::Node& node);
 v1::Precondition PreconditionOf(const v1::Group& group);

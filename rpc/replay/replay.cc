@@ -1,12 +1,10 @@
 #include "rpc/replay/replay.h"
 
 #include <algorithm>
-#include <atomic>
 #include <semaphore>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "rpc/client/recheck.h"
 
 namespace blixard::rpc {
 namespace {
@@ -17,7 +15,6 @@ using traces::EventKind;
 using traces::Trace;
 
 constexpr auto kProgressInterval = std::chrono::milliseconds(100);
-constexpr size_t kEventsPerProbe = 4096;
 
 void FillIn(const scheduler::Resources& resources, v1::Resources* message) {
   message->set_vcpu_milli(resources.vcpu_milli);
@@ -56,7 +53,6 @@ class Run {
     std::unique_lock lock(mutex_);
     for (size_t i = 0; i < events_.size(); ++i) {
       const Event& event = events_[i];
-      if (i % kEventsPerProbe == 0) ProbePreconditions(lock);
       AwaitBelow(lock, options_.outstanding);
       if (event.kind == EventKind::kCreate) {
         StartCreate(lock, event.vm);
@@ -123,33 +119,11 @@ class Run {
     lock.lock();
   }
 
-  // Repeated, because the feature level of a new cluster may still rise.
-  void ProbePreconditions(std::unique_lock<std::mutex>& lock) {
-    if (checks_preconditions_) return;
-    lock.unlock();
-    checks_preconditions_ = internal::ChecksPreconditions(client_).value_or(false);
-    lock.lock();
-  }
-
   // Spares a namesake of the VM. Its ID is final by now, and so needs no lock.
   void StartDelete(uint32_t vm) {
-    if (checks_preconditions_) return SendDelete(vm);
-    v1::GetVmRequest request;
-    request.set_name(trace_.vms[vm].name);
-    client_.GetVm(std::move(request), [this, vm, sent = Clock::now()](
-                                          const absl::StatusOr<v1::GetVmResponse>& found) {
-      if (!found.ok()) return OnDeleted(vm, sent, found.status());
-      if (found->vm().vm_id() == log_.vms[vm].vm_id) return SendDelete(vm);
-      OnDeleted(vm, sent,
-                absl::AbortedError(absl::StrCat("VM \"", found->vm().name(),
-                                                "\" was replaced by another of the same name")));
-    });
-  }
-
-  void SendDelete(uint32_t vm) {
     v1::DeleteVmRequest request;
     request.set_name(trace_.vms[vm].name);
-    if (checks_preconditions_) request.mutable_precondition()->set_id(log_.vms[vm].vm_id);
+    request.mutable_precondition()->set_id(log_.vms[vm].vm_id);
     client_.DeleteVm(std::move(request), [this, vm, sent = Clock::now()](
                                              const absl::StatusOr<v1::DeleteVmResponse>& answer) {
       OnDeleted(vm, sent, answer.status());
@@ -228,7 +202,6 @@ class Run {
   const std::vector<Event> events_;
   const Clock::time_point begin_ = Clock::now();
   Clock::time_point next_progress_ = begin_;
-  std::atomic<bool> checks_preconditions_ = false;  // the cluster does
 
   std::mutex mutex_;
   std::condition_variable answered_;

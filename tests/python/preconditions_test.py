@@ -1,17 +1,13 @@
-"""Writes change only the object that was read, under the current replica and under that of 0.3.0."""
+"""Writes change only the object that was read."""
 import contextlib
 import os
 import pty
 import re
-import shutil
-import socket
 import subprocess
 import tempfile
 import unittest
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
-from unittest import mock
 
 from cluster import LARGE, SMALL, ClusterTest
 from fake_replica import relay
@@ -19,8 +15,6 @@ from fake_replica import relay
 from blixard import errors, precondition, v1
 from blixard._connection import METHODS
 
-RELEASE = Path(os.environ.get("BLIXARD_RELEASED", ""), "9bf1152/bin/programs.tar.zst")
-FIRST_RELEASE = RELEASE.parents[2] / "9416043/bin/blixardd"
 RULES = [{"kind": "APART"}]
 
 # Every write to an existing object, by the kind of that object. All objects are named x.
@@ -69,14 +63,17 @@ class PreconditionsTest(ClusterTest):
     def names(self) -> list[str]:
         return sorted(vm.name for vm in (*self.client.list_vms(), *self.client.list_pending_vms()))
 
-    def read(self, kind: str) -> v1.Precondition:
+    def get(self, kind: str) -> Any:
         client = self.client
-        return precondition({
+        return {
             "vm": lambda: client.get_vm(name="x"), "node": lambda: client.get_node(name="x"),
             "budget": lambda: next(client.list_disruption_budgets()), "pool": lambda: next(client.list_pools()),
             "shared group": lambda: next(client.list_groups()), "group": lambda: list(client.list_groups())[-1],
             "tenant": lambda: client.get_tenant(tenant="x"), "limits": lambda: next(client.list_tenant_limits()),
-            "settings": client.get_settings}[kind]())
+            "settings": client.get_settings}[kind]()
+
+    def read(self, kind: str) -> v1.Precondition:
+        return precondition(self.get(kind))
 
     def write(self, method: str, fields: dict[str, Any], expected: v1.Precondition) -> None:
         known = METHODS[method + "Request"].input_type.fields_by_name
@@ -100,7 +97,7 @@ class PreconditionsTest(ClusterTest):
         os.write(ours, b"yes\n")
         self.assertEqual(child.wait(120), code)
 
-    def test_every_write_checks_the_id_and_the_version(self) -> None:
+    def create_other_objects(self) -> None:
         self.client.set_group(name="x", rules=RULES)
         self.client.create_group(name="x", tenant="x", rules=[{"kind": "SPREAD"}])
         for call, fields in ((self.client.set_pool, {"name": "x"}),
@@ -108,6 +105,20 @@ class PreconditionsTest(ClusterTest):
                              (self.client.set_tenant_limits, {"limits": {"tenant": "x", "max_pending": 1}})):
             call(**fields, precondition={"absent": True})
             self.assertRaises(errors.VersionMismatchError, call, **fields, precondition={"absent": True})
+
+    def test_an_object_without_a_version_gives_a_precondition_that_fails(self) -> None:
+        self.create_other_objects()
+        for kind, methods in WRITES.items():
+            with self.subTest(kind=kind):
+                before = self.read(kind)
+                read = self.get(kind)
+                read.ClearField("version")
+                method, fields = next(iter(methods.items()))
+                self.assertRaises(errors.VersionMismatchError, self.write, method, fields, precondition(read))
+                self.assertEqual(self.read(kind), before)
+
+    def test_every_write_checks_the_id_and_the_version(self) -> None:
+        self.create_other_objects()
         for kind, methods in WRITES.items():
             for method, fields in methods.items():
                 with self.subTest(method=method):
@@ -117,8 +128,7 @@ class PreconditionsTest(ClusterTest):
                         self.assertRaises(errors.VersionMismatchError, self.write, method, fields, other)
                     self.assertEqual(self.read(kind), seen)
                     if method in ("UnblockVm", "MigrateVm", "RebindNode"):  # no block, other node or agent
-                        with self.assertRaises((errors.UnsuitableError, errors.LevelTooLowError)):
-                            self.write(method, fields, seen)
+                        self.assertRaises(errors.UnsuitableError, self.write, method, fields, seen)
                     else:
                         self.write(method, fields, seen)
                     if method in ("SetDisruptionBudget", "SetQuota", "SetTenantLimits", "SetPool", "UpdateSettings"):
@@ -202,63 +212,33 @@ class PreconditionsTest(ClusterTest):
         self.ctl(f"vm delete x --if-id {new.id} --if-version {new.version}")
 
 
-@unittest.skipUnless(RELEASE.exists() and shutil.which("zstd"), "needs zstd, and the programs in BLIXARD_RELEASED")
-class ReleasedServerTest(PreconditionsTest):
-    newer_flags = ()
-
-    @classmethod
-    def setUpClass(cls) -> None:
-        directory = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        subprocess.run(["tar", "--zstd", "-xf", RELEASE, "-C", directory], check=True)
-        cls.enterClassContext(mock.patch.dict(os.environ, BLIXARDD=str(next(directory.rglob("blixardd")))))
-
-
-@unittest.skipUnless(FIRST_RELEASE.exists(), "needs the programs in BLIXARD_RELEASED")
-class FirstReleaseTest(ClusterTest):
-    def test_a_selector_that_the_server_would_ignore_deletes_nothing(self) -> None:
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            self.addresses = [f"127.0.0.1:{free.getsockname()[1]}"]
-        data = self.enterContext(tempfile.TemporaryDirectory())
-        serve = [FIRST_RELEASE, "serve", "--id=1", f"--data-dir={data}", f"--peer=1={self.addresses[0]}"]
-        self.addCleanup(self.enterContext(subprocess.Popen(serve, stderr=subprocess.DEVNULL)).kill)
-        self.ctl("node register x --vcpu 1 --memory 1")
-        self.ctl("vm create x --vcpu 1 --memory 1")
-        self.ctl("vm delete -l app=none", "cannot select by label", code=1)
-        self.ctl("vm delete x --if-id 2", "replaced", code=1)
-        self.ctl("vm delete x --if-id 1")
-
-
-class CurrentServerTest(ClusterTest):
-    def test_versions_work_before_the_first_write_and_across_an_upgrade(self) -> None:
+class VersionsTest(ClusterTest):
+    def test_versions_work_before_the_first_write(self) -> None:
         self.start(1)
-        read = self.client.get_settings()
-        self.assertNotEqual(read.version, 0)
-        read.ClearField("version")  # as below level 6
-        self.client.update_settings(settings={"max_pending": 1}, precondition=precondition(read))
-        self.assertRaises(errors.VersionMismatchError, self.client.update_settings, precondition=precondition(read))
+        seen = precondition(self.client.get_settings())
+        self.client.update_settings(settings={"max_pending": 1}, precondition=seen)
+        self.assertRaises(errors.VersionMismatchError, self.client.update_settings, precondition=seen)
 
-    def test_listed_policies_equal_what_was_set_and_can_be_set_again(self) -> None:
+    def test_listed_policies_have_versions_and_can_be_set_again(self) -> None:
         self.start(1)
         client = self.client
         client.create_group(name="x", rules=RULES)
         budget = v1.DisruptionBudget(group="x", max_unavailable=1)
         limits = v1.TenantLimits(tenant="x", max_priority=1, max_pending=1)
-        for policy, field, listing, write, command in (
+        for policy, field, listing, write in (
                 (budget, "max_unavailable", client.list_disruption_budgets,
-                 lambda each, **more: client.set_disruption_budget(budget=each, manifest="m", **more), "group budget"),
+                 lambda each, **more: client.set_disruption_budget(budget=each, manifest="m", **more)),
                 (limits, "max_pending", client.list_tenant_limits,
-                 lambda each, **more: client.set_tenant_limits(limits=each, **more), "tenant limits")):
+                 lambda each, **more: client.set_tenant_limits(limits=each, **more))):
             write(policy)
-            self.assertEqual(list(listing()), [policy])
-            edited = next(listing(with_versions=True))
+            edited = next(listing())
+            self.assertEqual(getattr(edited, field), 1)
             self.assertNotEqual(edited.version, 0)
-            self.ctl(f"{command} -o json", str(edited.version))
-            seen = precondition(policy), precondition(edited)
+            seen = precondition(edited)
             setattr(edited, field, 2)
-            write(edited, precondition=seen[0])
+            write(edited, precondition=seen)
             write(edited)  # its own version is no condition
-            for stale in seen:
-                self.assertRaises(errors.VersionMismatchError, write, policy, precondition=stale)
+            self.assertRaises(errors.VersionMismatchError, write, policy, precondition=seen)
 
     def test_a_retry_is_not_checked_again(self) -> None:
         self.start(1)

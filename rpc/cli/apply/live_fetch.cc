@@ -82,9 +82,7 @@ absl::Status FetchDefinitions(const CommandContext& context, LiveObjects& live) 
   const auto settings = OperationCalls{context}.Ask(v1::GetSettingsRequest());
   if (!settings.ok()) return settings.status();
   live.settings = *settings;
-  v1::ListPoliciesRequest listing;
-  listing.set_with_versions(true);
-  const auto policies = OperationCalls{context}.List(listing);
+  const auto policies = OperationCalls{context}.List(v1::ListPoliciesRequest());
   if (!policies.ok()) return policies.status();
   for (const v1::TenantLimits& limits : policies->limits()) live.limits[limits.tenant()] = limits;
   for (const v1::DisruptionBudget& budget : policies->budgets())
