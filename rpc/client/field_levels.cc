@@ -11,9 +11,6 @@
 namespace blixard::rpc {
 namespace {
 
-// Servers of earlier levels cannot be asked for their level.
-constexpr uint32_t kFirstCheckedLevel = 3;
-
 std::vector<const google::protobuf::FieldDescriptor*> ListNewerFields(
     const google::protobuf::Descriptor& type, uint32_t level) {
   std::vector<const google::protobuf::FieldDescriptor*> newer;
@@ -33,8 +30,7 @@ std::vector<LeveledField> ListLeveledFields(const google::protobuf::Descriptor& 
   for (int i = 0; i < type.field_count(); ++i) {
     const google::protobuf::FieldDescriptor& field = *type.field(i);
     if (field.options().GetExtension(v1::ignorable)) continue;
-    const uint32_t level = field.options().GetExtension(v1::since_level);
-    LeveledField found = {&field, level >= kFirstCheckedLevel ? level : 0, {}};
+    LeveledField found = {&field, field.options().GetExtension(v1::since_level), {}};
     if (field.message_type() != nullptr) found.parts = ListLeveledFields(*field.message_type());
     if (found.level > 0 || !found.parts.empty()) fields.push_back(std::move(found));
   }

@@ -9,6 +9,14 @@ OperationsClient::OperationsClient(PlacementClient& client)
 
 OperationsClient::~OperationsClient() = default;
 
+absl::Status OperationsClient::AwaitFeatureLevel() {
+  v1::GetFeatureLevelRequest request;
+  request.set_consistency(v1::CONSISTENCY_STALE);
+  v1::GetFeatureLevelResponse response;
+  return Invoke("/blixard.v1.Placement/GetFeatureLevel", request, nullptr, absl::ZeroDuration(),
+                kOldestClusterLevel, response);
+}
+
 void OperationsClient::Cancel() {
   canceller_->Cancel();
   client_.OnCancel();
@@ -18,16 +26,13 @@ absl::Status OperationsClient::Invoke(const char* path, const google::protobuf::
                                       v1::RequestId* id, absl::Duration extra_time, uint32_t level,
                                       google::protobuf::Message& response) {
   const std::string method = path;  // gRPC may keep a pointer to it
-  absl::Status status = client_.Invoke({.path = method,
-                                        .request = &request,
-                                        .id = id,
-                                        .response = &response,
-                                        .extra_time = extra_time,
-                                        .canceller = canceller_.get(),
-                                        .level = level});
-  if (!absl::IsUnimplemented(status)) return status;
-  return absl::UnimplementedError(
-      "the replica does not support this method of cluster operations; upgrade every replica");
+  return client_.Invoke({.path = method,
+                         .request = &request,
+                         .id = id,
+                         .response = &response,
+                         .extra_time = extra_time,
+                         .canceller = canceller_.get(),
+                         .level = level});
 }
 
 }  // namespace blixard::rpc

@@ -3,6 +3,7 @@
 #define BLIXARD_RPC_CLIENT_OPERATIONS_CLIENT_H_
 
 #include <memory>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -76,13 +77,17 @@ class OperationsClient {
     if constexpr (requires { request.request_id(); })
       id = plans ? nullptr : request.mutable_request_id();
     ResponseTo<Request> response;
-    // A server that knows these methods knows the fields of level 3.
-    const uint32_t needed = LevelOfFields(request);
-    const uint32_t level = needed > 3 ? needed : 0;
+    // An agent must reach the cluster at any level, or its host would be fenced.
+    constexpr bool kIsOfAgent = std::string_view(Method::kPath).starts_with("/blixard.v1.Nodes/");
+    const uint32_t level = kIsOfAgent ? LevelOfFields(request) : LevelOfRequest(request);
     const absl::Status status = Invoke(Method::kPath, request, id, extra_time, level, response);
     if (!status.ok()) return status;
     return response;
   }
+
+  // Waits until the cluster has the feature level that a write needs, and fails as a write would.
+  // Call it before reads that writes will depend on, since an older cluster omits fields.
+  absl::Status AwaitFeatureLevel();
 
   // Ends this object's current and future calls with kCancelled, e.g. to stop a thread that polls.
   // A cancelled write may still take effect.

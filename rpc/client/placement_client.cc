@@ -86,7 +86,7 @@ class TypedCall final : private internal::RemoteClient::Call, private internal::
 
   void Start() {
     callbacks().Expect(delivery_);
-    Begin({.id = IdOf(request_), .level = LevelOfFields(request_)});
+    Begin({.id = IdOf(request_), .level = LevelOfRequest(request_)});
   }
 
  private:

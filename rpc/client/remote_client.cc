@@ -10,6 +10,7 @@
 
 #include "absl/random/random.h"
 #include "absl/strings/str_cat.h"
+#include "rpc/client/field_levels.h"
 #include "rpc/client/level_error.h"
 #include "rpc/proto/membership.grpc.pb.h"
 #include "rpc/proto/operations.pb.h"
@@ -24,6 +25,9 @@ constexpr absl::Duration kAgentsLearnMembersEvery = absl::Minutes(1);
 
 // Each listing costs the leader a call, and may move the client to another replica.
 constexpr absl::Duration kSpreadEvery = absl::Minutes(10);
+
+// A replica that can be asked for its level knows the fields up to this one.
+constexpr uint32_t kLevelOfProbe = 3;
 
 absl::Duration RandomUpTo(absl::Duration limit) {
   absl::BitGen random;
@@ -64,14 +68,25 @@ std::vector<std::string> ServingAddressesOf(const v1::ListMembersResponse& membe
 }
 
 struct LevelProbe {
-  explicit LevelProbe(absl::Duration limit) : context(limit) {
-    request.set_consistency(v1::CONSISTENCY_STALE);
+  LevelProbe(absl::Duration limit, v1::Consistency consistency) : context(limit) {
+    request.set_consistency(consistency);
   }
 
   LimitedContext context;
   v1::GetFeatureLevelRequest request;
   v1::GetFeatureLevelResponse response;
 };
+
+// A new or newly upgraded cluster rises to kOldestClusterLevel by itself, so that is worth a retry.
+grpc::Status LevelRefusal(uint32_t needed, const v1::GetFeatureLevelResponse& cluster) {
+  const uint32_t level = cluster.feature_level();
+  return WithReason(
+      {level < kOldestClusterLevel ? grpc::StatusCode::RESOURCE_EXHAUSTED
+                                   : grpc::StatusCode::FAILED_PRECONDITION,
+       absl::StrCat("the request needs feature level ", needed, " and the cluster is at level ",
+                    level, "; finish upgrading every replica, see blixardctl cluster members")},
+      kLevelTooLowReason);
+}
 
 // A call of OperationsClient.
 class BlockingRemoteCall final : private RemoteClient::Call {
@@ -213,24 +228,21 @@ absl::Duration RemoteClient::Call::AttemptTimeout() const {
   return std::min(TimeUntil(give_up_at_), client_.options_.attempt_timeout + options_.extra_time);
 }
 
-// Sends the request only if this replica knows its fields.
+// Sends the request only if the cluster has its level. A stale read needs no quorum, but a level
+// that is too low may be that of a replica which lags.
 void RemoteClient::Call::CheckServer() {
-  const auto probe = std::make_shared<LevelProbe>(AttemptTimeout());
+  const auto probe = std::make_shared<LevelProbe>(
+      AttemptTimeout(), is_level_too_low_ ? v1::CONSISTENCY_LINEARIZABLE : v1::CONSISTENCY_STALE);
   endpoint_->stub->async()->GetFeatureLevel(
       probe->context.get(), &probe->request, &probe->response,
       [this, probe](const grpc::Status& status) {
         if (!status.ok()) return OnFailedCheck(probe->context.Explain(status));
-        const uint32_t level = probe->response.feature_level();
-        if (level > client_.known_level_.load()) client_.known_level_.store(level);
-        // A replica that has answered knows the fields of level 3, and refuses them itself.
-        if (level >= options_.level || options_.level == 3) return SendRequest();
-        // A new cluster is at level 0 for a moment, so that is worth a retry.
-        OnFailedCheck(WithReason({level == 0 ? grpc::StatusCode::RESOURCE_EXHAUSTED
-                                             : grpc::StatusCode::FAILED_PRECONDITION,
-                                  absl::StrCat("the request needs feature level ", options_.level,
-                                               " and the cluster is at level ", level,
-                                               "; see blixardctl cluster members")},
-                                 kLevelTooLowReason));
+        const uint32_t known = std::max(probe->response.feature_level(), kLevelOfProbe);
+        if (known > client_.known_level_.load()) client_.known_level_.store(known);
+        if (known < options_.level)
+          return OnFailedCheck(LevelRefusal(options_.level, probe->response));
+        is_level_too_low_ = false;
+        SendRequest();
       });
 }
 
@@ -245,8 +257,8 @@ void RemoteClient::Call::OnFailedCheck(const grpc::Status& status) {
   if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
     is_level_too_low_ = true;
     return End(outcome_.Qualify(absl::FailedPreconditionError(
-        absl::StrCat("the request needs feature level ", options_.level, ", which the replica at ",
-                     endpoint_->address, " does not support; upgrade every replica"))));
+        absl::StrCat("the replica at ", endpoint_->address, " is older than feature level ",
+                     kOldestClusterLevel, "; upgrade every replica"))));
   }
   const Endpoints::Meaning meaning = client_.endpoints_.Learn(endpoint_, status);
   if (meaning != Endpoints::Meaning::kFinal) return Retry(status, meaning);
@@ -268,6 +280,11 @@ void RemoteClient::Call::Answer(const grpc::Status& status) {
   }
   if (IsCancelled()) return End(absl::CancelledError("the call was cancelled"));
   NoteReason(status);
+  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
+    return End(outcome_.Qualify(absl::UnimplementedError(
+        absl::StrCat("the replica at ", endpoint_->address,
+                     " does not support this method; upgrade every replica"))));
+  }
   // Anything else may be asked again: the request id makes that safe.
   const Endpoints::Meaning meaning = client_.endpoints_.Learn(endpoint_, status);
   if (meaning == Endpoints::Meaning::kFinal) {

@@ -215,7 +215,7 @@ class BalancingTest(ClusterTest):
         eventually(lambda: self.call(address, "Cluster/GetStatus", v1.GetStatusRequest(), v1.ReplicaStatus).read_error)
 
     def test_replica_that_is_shutting_down_holds_a_hand_over_and_a_fence(self) -> None:
-        self.newer_flags = ("--shutdown-delay-ms=600000",)
+        self.shutdown_delay_ms = 600_000
         self.start_with_command("", f"--fence-command={self.scratch}/maintain")
         self.begin_shutdown(self.addresses[2])
         eventually(lambda: self.leader() != self.addresses[2])
@@ -228,7 +228,7 @@ class BalancingTest(ClusterTest):
         self.assertEqual(self.maintained(), [])
 
     def test_leader_that_is_shutting_down_starts_no_command(self) -> None:
-        self.newer_flags = ("--shutdown-delay-ms=600000",)
+        self.shutdown_delay_ms = 600_000
         self.start(1, "--maintenance-command=/bin/false")
         self.ctl("node register a --vcpu 8 --memory-gib 8")
         self.begin_shutdown(self.addresses[0])

@@ -12,6 +12,7 @@ from pathlib import Path
 import grpc
 
 import blixard
+from blixard._field_levels import OLDEST_CLUSTER_LEVEL
 
 SMALL = {"vcpu_milli": 1000, "memory_mib": 1024}
 LARGE = {"vcpu_milli": 64_000, "memory_mib": 65_536}
@@ -40,7 +41,7 @@ def eventually(probe):
 
 
 class ClusterTest(unittest.TestCase):
-    newer_flags = ("--shutdown-delay-ms=0",)  # that a released replica lacks
+    shutdown_delay_ms = 0
 
     def start(self, count, *flags, log=None, **credentials):
         """Starts `count` replicas and connects `self.client` to them. The file `log` gets all that they log."""
@@ -52,11 +53,11 @@ class ClusterTest(unittest.TestCase):
         for i, address in enumerate(self.addresses, 1):
             self.replicas[address] = self.enterContext(subprocess.Popen([
                 os.environ["BLIXARDD"], "serve", f"--id={i}", f"--data-dir={directory / str(i)}", "--reuse-port",
-                f"--http={self.http[address]}", f"--log-level={'info' if log else 'error'}", *self.newer_flags,
-                *peers, *flags], stderr=log))
+                f"--http={self.http[address]}", f"--log-level={'info' if log else 'error'}",
+                f"--shutdown-delay-ms={self.shutdown_delay_ms}", *peers, *flags], stderr=log))
             self.addCleanup(self.replicas[address].kill)
         self.client = self.connect(**credentials)
-        eventually(lambda: self.client.get_feature_level() >= 4)
+        eventually(lambda: self.client.get_feature_level() >= OLDEST_CLUSTER_LEVEL)
 
     def start_with_tls(self, *flags):
         """Starts one replica that accepts TOKENS. `self.client` has an operator's certificate."""

@@ -17,7 +17,6 @@ class DisksTest(ClusterTest):
     def add_host(self, credentials: grpc.ChannelCredentials | None = None) -> None:
         self.channel = self.enterContext(grpc.secure_channel(self.addresses[0], credentials) if credentials
                                          else grpc.insecure_channel(self.addresses[0]))
-        eventually(lambda: self.client.get_feature_level() >= 6)
         self.client.update_settings(settings={"lease_seconds": 3600})  # the tests send no heartbeats
         self.client.register_node(name="a", capacity=LARGE)
         host = {"capabilities": ["PROGRAMS"], "templates": [{"name": "t", "prepares": True, "releases": True}]}

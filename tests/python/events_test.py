@@ -10,7 +10,6 @@ from cluster import LARGE, SMALL, TINY, TOKENS, ClusterTest, eventually
 
 class EventsTest(ClusterTest):
     def add_nodes(self):
-        eventually(lambda: self.client.get_feature_level() >= 6)
         for name in "ab":
             self.client.register_node(name=name, capacity=LARGE)
 

@@ -6,10 +6,15 @@ from concurrent.futures import ThreadPoolExecutor
 
 import grpc
 from blixard import v1
+from blixard._field_levels import OLDEST_CLUSTER_LEVEL
 
 
 def fake_replica(**handlers):
-    """Serves the named unary methods of Placement on loopback, and provides the address."""
+    """Serves the named unary methods of Placement on loopback, and provides the address.
+
+    By default, it reports the feature level that writes need.
+    """
+    handlers = {"GetFeatureLevel": Script(v1.GetFeatureLevelResponse(feature_level=OLDEST_CLUSTER_LEVEL))} | handlers
     methods = {name: grpc.unary_unary_rpc_method_handler(handler, getattr(v1, f"{name}Request").FromString,
                                                          lambda response: response.SerializeToString())
                for name, handler in handlers.items()}
@@ -28,27 +33,28 @@ def _serve(handler: grpc.GenericRpcHandler) -> Iterator[str]:
 
 
 @contextlib.contextmanager
-def relay(address: str, after: Callable[[str], None] = lambda _: None, level: int | None = None) -> Iterator[str]:
+def relay(address: str, after: Callable[[str], None] = lambda _: None, **responses: bytes) -> Iterator[str]:
     """Passes unary calls on to `address`, and runs `after` with each method's name before it responds.
 
-    With `level`, it reports that feature level instead of the replica's.
+    The methods named in `responses` get those serialized messages instead.
     """
     one_at_a_time = threading.Lock()  # or the retry of a call that timed out would overtake `after`
 
     class Handler(grpc.GenericRpcHandler):
         def service(self, call: grpc.HandlerCallDetails) -> grpc.RpcMethodHandler:
             def forward(request: bytes, context: grpc.ServicerContext) -> bytes:
-                if call.method.endswith("/ListMembers"):  # a retry would go to the real address
+                name = call.method.rpartition("/")[2]
+                if name in responses:
+                    return responses[name]
+                if name == "ListMembers":  # a retry would go to the real address
                     context.abort(grpc.StatusCode.UNIMPLEMENTED, "not relayed")
-                if level is not None and call.method.endswith("/GetFeatureLevel"):
-                    return v1.GetFeatureLevelResponse(feature_level=level).SerializeToString()
                 try:
                     response = channel.unary_unary(call.method)(request, timeout=60)
                 except grpc.RpcError as error:
                     context.set_trailing_metadata(error.trailing_metadata())
                     context.abort(error.code(), error.details())
                 with one_at_a_time:
-                    after(call.method.rpartition("/")[2])
+                    after(name)
                 return response
             return grpc.unary_unary_rpc_method_handler(forward)
 

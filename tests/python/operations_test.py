@@ -56,6 +56,8 @@ class OperationsTest(ClusterTest):
         self.client.create_group(name="g", rules=[{"kind": "APART"}])
         budget = v1.DisruptionBudget(group="g", max_unavailable=1)
         self.client.set_disruption_budget(budget=budget)
-        self.assertEqual(list(self.client.list_disruption_budgets()), [budget])
+        (listed,) = self.client.list_disruption_budgets()
+        budget.version = listed.version
+        self.assertEqual(listed, budget)
         self.client.with_options(tenant="shop").set_tenant_limits(limits={"max_priority": 3})
         self.assertEqual([(one.tenant, one.max_priority) for one in self.client.list_tenant_limits()], [("shop", 3)])

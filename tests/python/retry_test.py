@@ -87,27 +87,12 @@ class RetryTest(unittest.TestCase):
         with fake_replica(DeleteVm=Script(DELETED)) as leader, blixard.Client([dead, stale, leader]) as client:
             self.assertEqual(client.delete_vm(name="a"), DELETED)
 
-    def test_fields_that_an_old_replica_would_ignore_are_not_sent(self):
-        for probe in (fail("UNIMPLEMENTED"), v1.GetFeatureLevelResponse(feature_level=2)):
-            script = Script(v1.PlaceVmsResponse())
-            client = self.serve(PlaceVms=script, GetFeatureLevel=Script(probe))
-            client.place_vms(vms=[{"labels": {"a": "b"}, "needs": {"tolerations": [{"key": "k"}]}}])
-            with self.assertRaisesRegex(errors.LevelTooLowError, "feature level 3"):
-                client.place_vms(vms=[{"needs": {"tolerations": [{"effect": "NO_SCHEDULE"}]}}])
-            self.assertEqual(len(script.requests), 1)
-
     def test_refusal_is_described_whatever_its_reason(self):
         results = [v1.NoFit(nodes=1, reasons=counted, filters=[{"name": "p", "nodes": 1, "reason": reason}])
                    for reason in (*v1.Reason.values(), 999) for counted in ([], [{"reason": reason, "nodes": 1}])]
         client = self.serve(CreateVm=Script(*(v1.CreateVmResponse(no_fit=each) for each in results)))
         for _ in results:
             self.assertRaisesRegex(errors.UnschedulableError, r'1 rejected for \w+ "p"', client.create_vm)
-
-    def test_write_waits_for_the_first_level_of_a_new_cluster(self):
-        script = Script(v1.PlaceVmsResponse())
-        levels = Script(*(v1.GetFeatureLevelResponse(feature_level=level) for level in (0, 0, 5)))
-        self.serve(PlaceVms=script, GetFeatureLevel=levels).place_vms(vms=[{"needs": {"local_disks": True}}])
-        self.assertEqual(len(script.requests), 1)
 
     def test_tenant_lookup_counts_against_the_timeout(self):
         def slow_lookup(request, context):

@@ -102,11 +102,20 @@ TEST(FieldLevelsTest, OptionalFieldCountsWithAnyValue) {
   EXPECT_EQ(LevelOfText<v1::MigrateVmRequest>("disks_moved: false"), 0U);
 }
 
-TEST(FieldLevelsTest, EmptyMessagesAndIgnorableOrEarlyFieldsDoNotCount) {
-  EXPECT_EQ(LevelOfText<v1::RegisterNodeRequest>("traits {reserved {}}"), 0U);
+TEST(FieldLevelsTest, EmptyMessagesAndIgnorableFieldsDoNotCount) {
+  EXPECT_EQ(LevelOfText<v1::RegisterNodeRequest>("traits {reserved {}}"), 1U);
   EXPECT_EQ(LevelOfText<v1::RegisterNodeRequest>("traits {reserved {disk_gib: 1}}"), 3U);
   EXPECT_EQ(LevelOfText<v1::JoinNodeRequest>("boot_id: 7"), 0U);
-  EXPECT_EQ(LevelOfText<v1::CreateVmRequest>("tenant: 'a' needs {cells: 1}"), 0U);
+  EXPECT_EQ(LevelOfText<v1::CreateVmRequest>("needs {}"), 0U);
+}
+
+TEST(FieldLevelsTest, WriteNeedsTheOldestClusterLevelAndReadOnlyThatOfItsFields) {
+  EXPECT_EQ(LevelOfRequest(v1::DeleteVmRequest()), kOldestClusterLevel);
+  EXPECT_EQ(LevelOfRequest(v1::UpdateSettingsRequest()), kOldestClusterLevel);
+  v1::GetVmRequest read;
+  EXPECT_EQ(LevelOfRequest(read), 0U);
+  read.set_tenant("a");
+  EXPECT_EQ(LevelOfRequest(read), 1U);
 }
 
 TEST(FieldLevelsTest, ReplacingWriteKeepsTheFieldsAboveItsLevel) {

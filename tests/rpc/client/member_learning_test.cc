@@ -24,7 +24,7 @@ class ScriptedMember {
   struct Script {
     bool is_down = false;
     std::vector<std::string> listed = {};
-    std::vector<std::string> in_heartbeats = {};  // empty up to version 0.4.0
+    std::vector<std::string> in_heartbeats = {};
   };
 
   ScriptedMember() {

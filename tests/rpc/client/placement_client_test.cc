@@ -14,6 +14,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "rpc/client/field_levels.h"
+#include "rpc/client/level_error.h"
 #include "rpc/client/write_outcome.h"
 #include "rpc/proto/placement.grpc.pb.h"
 #include "rpc/status/error_status.h"
@@ -49,6 +51,25 @@ class PlayedReplica : public v1::Placement::Service {
     return asked_;
   }
 
+  // Reports these levels in turn, the last one again and again. Without any, it lacks the method.
+  void Report(std::deque<uint32_t> levels) {
+    std::lock_guard lock(mutex_);
+    levels_ = std::move(levels);
+  }
+  std::vector<v1::Consistency> probes() {
+    std::lock_guard lock(mutex_);
+    return probes_;
+  }
+
+  grpc::Status GetFeatureLevel(grpc::ServerContext*, const v1::GetFeatureLevelRequest* request,
+                               v1::GetFeatureLevelResponse* response) override {
+    std::lock_guard lock(mutex_);
+    if (levels_.empty()) return {grpc::StatusCode::UNIMPLEMENTED, ""};
+    probes_.push_back(request->consistency());
+    response->set_feature_level(levels_.front());
+    if (levels_.size() > 1) levels_.pop_front();
+    return grpc::Status::OK;
+  }
   grpc::Status CreateVm(grpc::ServerContext*, const v1::CreateVmRequest* request,
                         v1::CreateVmResponse* response) override {
     response->mutable_placement()->set_vm_id(7);
@@ -74,6 +95,8 @@ class PlayedReplica : public v1::Placement::Service {
   std::mutex mutex_;
   std::deque<grpc::Status> answers_ = {grpc::Status::OK};  // guarded by mutex_
   std::vector<std::string> asked_;                         // guarded by mutex_
+  std::deque<uint32_t> levels_ = {kOldestClusterLevel};    // guarded by mutex_
+  std::vector<v1::Consistency> probes_;                    // guarded by mutex_
 };
 
 class PlacementClientTest : public ::testing::Test {
@@ -209,6 +232,43 @@ TEST_F(PlacementClientTest, AChangeThatReachedNobodyIsKnownNotToBeDone) {
   const auto change = (*client)->CreateVm(v1::CreateVmRequest());
   EXPECT_TRUE(absl::IsDeadlineExceeded(change.status())) << change.status();
   EXPECT_THAT(std::string(change.status().message()), HasSubstr("nothing was done"));
+}
+
+TEST_F(PlacementClientTest, AWriteWaitsForTheLevelAndLaterOnesDoNotAsk) {
+  first_.Report({0, kOldestClusterLevel - 1, kOldestClusterLevel});
+  const auto client = Connect(kLong);
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(client->CreateVm(v1::CreateVmRequest()).ok());
+  EXPECT_EQ(first_.asked().size(), 2u);
+  EXPECT_THAT(first_.probes(),
+              ::testing::ElementsAre(v1::CONSISTENCY_STALE, v1::CONSISTENCY_LINEARIZABLE,
+                                     v1::CONSISTENCY_LINEARIZABLE));
+}
+
+TEST_F(PlacementClientTest, AnOlderClusterGetsReadsButNoWrite) {
+  first_.Report({0});
+  second_.Report({0});
+  const absl::Status write = Connect(absl::Seconds(2))->CreateVm(v1::CreateVmRequest()).status();
+  EXPECT_TRUE(IsLevelTooLow(write)) << write;
+  EXPECT_THAT(std::string(write.message()), HasSubstr("nothing was done"));
+  EXPECT_THAT(std::string(write.message()),
+              HasSubstr(absl::StrCat("needs feature level ", kOldestClusterLevel)));
+  v1::GetVmRequest read;
+  read.set_name("web");
+  read.set_tenant("blue");
+  EXPECT_TRUE(Connect(kLong)->GetVm(read).ok());
+  EXPECT_EQ(first_.asked(), std::vector<std::string>{"web"});
+}
+
+TEST_F(PlacementClientTest, AReplicaThatLacksAMethodMustBeUpgraded) {
+  first_.Report({});
+  const auto client = Connect(kLong);
+  v1::GetVmRequest read;
+  read.set_tenant("blue");  // such a replica might ignore it
+  for (const absl::Status& status :
+       {client->CreateVm(v1::CreateVmRequest()).status(), client->GetVm(read).status(),
+        client->Ask(v1::GetNodeRequest()).status()})
+    EXPECT_THAT(std::string(status.message()), HasSubstr("upgrade every replica"));
+  EXPECT_TRUE(first_.asked().empty());
 }
 
 TEST_F(PlacementClientTest, AReadGoesOnAtAnotherReplica) {

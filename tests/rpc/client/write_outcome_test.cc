@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "rpc/client/field_levels.h"
 #include "rpc/client/membership_client.h"
 #include "rpc/client/placement_client.h"
 #include "rpc/daemon/reserved_port.h"
@@ -43,6 +44,11 @@ class FakeReplica : public v1::Placement::Service, public v1::Membership::Servic
   std::string address() const { return absl::StrCat("127.0.0.1:", port_); }
   int calls() const { return calls_; }
 
+  grpc::Status GetFeatureLevel(grpc::ServerContext*, const v1::GetFeatureLevelRequest*,
+                               v1::GetFeatureLevelResponse* response) override {
+    response->set_feature_level(kOldestClusterLevel);
+    return grpc::Status::OK;
+  }
   grpc::Status CreateVm(grpc::ServerContext* context, const v1::CreateVmRequest*,
                         v1::CreateVmResponse*) override {
     return Handle(*context);
