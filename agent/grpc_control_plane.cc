@@ -3,10 +3,13 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <atomic>
 #include <fstream>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
+#include "rpc/client/field_levels.h"
 #include "rpc/client/operations_client.h"
 #include "rpc/net/mac_address.h"
 #include "rpc/proto/operations.pb.h"
@@ -203,12 +206,8 @@ v1::LoadSamples ToProto(const LoadReport::Guest& guest) {
 
 class GrpcSession final : public Session {
  public:
-  GrpcSession(rpc::PlacementClient& client, NodeIdentity node, uint64_t incarnation,
-              std::atomic<bool>& has_level_risen)
-      : client_(client),
-        node_(std::move(node)),
-        incarnation_(incarnation),
-        has_level_risen_(has_level_risen) {}
+  GrpcSession(rpc::PlacementClient& client, NodeIdentity node, uint64_t incarnation)
+      : client_(client), node_(std::move(node)), incarnation_(incarnation) {}
 
   absl::StatusOr<Clock::duration> Heartbeat() override {
     const auto response = client_.Ask(NewRequest<v1::HeartbeatRequest>());
@@ -227,13 +226,14 @@ class GrpcSession final : public Session {
       if (!response.ok()) return response.status();
       load_interval_seconds_ = response->load_interval_seconds();
     } while (response->unchanged());
-    // The next incarnation reports everything again.
-    const std::pair records(response->records_status(), response->records_low_space());
-    if (std::exchange(records_, records) < records && version_ != 0) {
-      has_level_risen_ = true;
-      return absl::FailedPreconditionError("the feature level has risen; joining again");
+    // Such a cluster drops parts of the reports. Heartbeats go on, so that the host is not fenced.
+    if (!response->records_low_space()) {
+      was_level_too_low_ = true;
+      return absl::UnavailableError(
+          absl::StrCat("the agent needs feature level ", rpc::kOldestClusterLevel,
+                       ", and changes no guest until then; finish upgrading every replica"));
     }
-    if (response->join_again())
+    if (response->join_again() || was_level_too_low_)
       return absl::FailedPreconditionError(
           "the cluster needs a new report after an upgrade or a restore; joining again");
     version_ = response->version();
@@ -311,10 +311,9 @@ class GrpcSession final : public Session {
   rpc::OperationsClient client_;
   const NodeIdentity node_;
   const uint64_t incarnation_;
-  std::atomic<bool>& has_level_risen_;
   uint64_t version_ = 0;
   uint64_t sequence_ = 0;
-  std::pair<bool, bool> records_;  // what the cluster records of a report; it only rises
+  bool was_level_too_low_ = false;
   std::atomic<uint32_t> load_interval_seconds_ = 0;
   std::atomic<uint64_t> leader_term_ = 0;
 };
@@ -353,19 +352,10 @@ absl::Status GrpcControlPlane::Register(const Host& host) {
       added.mutable_pages()->Add(counts.begin(), counts.end());
     }
   }
+  const absl::Status level = calls_.AwaitFeatureLevel();  // an older cluster would drop fields
   const std::lock_guard lock(registration_mutex_);
   registration_ = request;
-  return calls_.Ask(request).status();
-}
-
-// A cluster below feature level 5 has ignored these fields.
-void GrpcControlPlane::RegisterAgain() {
-  const std::lock_guard lock(registration_mutex_);
-  if (registration_.gpu_cells().empty() && registration_.huge_pages().sizes().empty()) return;
-  const absl::Status status = calls_.Ask(registration_).status();
-  LOG_IF(WARNING, !status.ok()) << "registering huge pages and GPU cells failed: "
-                                << status.message();
-  if (!status.ok()) has_level_risen_ = true;
+  return level.ok() ? calls_.Ask(request).status() : level;
 }
 
 // Returns why the join has failed.
@@ -377,7 +367,6 @@ absl::Status GrpcControlPlane::RegisterLostNode() {
 }
 
 absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus& host) {
-  if (has_level_risen_.exchange(false)) RegisterAgain();
   v1::JoinNodeRequest request;
   request.set_node(node_.name);
   request.set_boot_id(ReadBootId());
@@ -401,7 +390,7 @@ absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus
     was_refused_ = registration_.has_capacity() && !calls_.Ask(registration_).ok();
   }
   LOG(INFO) << "joined as node " << node_.name << ", incarnation " << response->incarnation();
-  return std::make_unique<GrpcSession>(client_, node_, response->incarnation(), has_level_risen_);
+  return std::make_unique<GrpcSession>(client_, node_, response->incarnation());
 }
 
 }  // namespace blixard::agent

@@ -2,7 +2,6 @@
 #ifndef BLIXARD_AGENT_GRPC_CONTROL_PLANE_H_
 #define BLIXARD_AGENT_GRPC_CONTROL_PLANE_H_
 
-#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -37,13 +36,11 @@ class GrpcControlPlane final : public ControlPlane {
   void Cancel() { calls_.Cancel(); }
 
  private:
-  void RegisterAgain();
   absl::Status RegisterLostNode();
 
   rpc::PlacementClient& client_;
   rpc::OperationsClient calls_;
   const NodeIdentity node_;
-  std::atomic<bool> has_level_risen_ = false;
   bool was_refused_ = false;     // a join, since the last registration
   v1::JoinNodeResponse joined_;  // the last success
   std::mutex registration_mutex_;
