@@ -6,8 +6,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/time/clock.h"
-#include "absl/time/time.h"
+#include "rpc/client/operations_client.h"
 #include "rpc/proto/placement.pb.h"
 #include "scheduler/model/group_name.h"
 
@@ -39,29 +38,11 @@ absl::Status ListAll(PlacementClient& client, const auto& objects_of, std::vecto
   }
 }
 
-// A new cluster is at level 0 until its leader has heard from every replica. Waiting for that keeps
-// an import right after bootstrap from dropping attributes.
-absl::StatusOr<uint32_t> FetchLevel(PlacementClient& client) {
-  constexpr int kMaxAttempts = 50;
-  for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
-    const auto response = client.Ask(v1::GetFeatureLevelRequest());
-    // With TLS, version 0.1.0 denies the methods that it lacks. Later, every role may call this
-    // one.
-    if (absl::IsUnimplemented(response.status()) || absl::IsPermissionDenied(response.status()))
-      return kAttributesLevel;
-    if (!response.ok()) return response.status();
-    if (response->feature_level() > 0) return response->feature_level();
-    absl::SleepFor(absl::Milliseconds(100));
-  }
-  return 0;
-}
-
 }  // namespace
 
 absl::StatusOr<ClusterView> FetchClusterView(PlacementClient& client, ItemKind kind) {
-  const absl::StatusOr<uint32_t> level = FetchLevel(client);
-  if (!level.ok()) return level.status();
-  ClusterView view = {.level = *level};
+  if (absl::Status level = OperationsClient(client).AwaitFeatureLevel(); !level.ok()) return level;
+  ClusterView view;
   absl::Status status = ListAll<v1::ListNodesRequest>(
       client, [](auto& page) { return page.mutable_nodes(); }, view.nodes);
   if (kind == ItemKind::kVm) {

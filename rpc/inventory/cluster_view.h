@@ -9,7 +9,7 @@
 
 namespace blixard::rpc::inventory {
 
-// Waits up to 5 seconds for a cluster at feature level 0 to raise it. Errors: those of the client.
+// Waits for the feature level that writes need. Errors: those of the client.
 absl::StatusOr<ClusterView> FetchClusterView(PlacementClient& client, ItemKind kind);
 
 }  // namespace blixard::rpc::inventory

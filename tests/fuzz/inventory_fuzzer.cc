@@ -25,7 +25,7 @@ namespace inventory = rpc::inventory;
 
 // Importing the file again must change nothing.
 void CheckNodes(const inventory::Inventory& items) {
-  inventory::ClusterView cluster = {.level = inventory::kPatchLevel};
+  inventory::ClusterView cluster;
   for (const inventory::Change& change : PlanNodes(items, cluster, {}).changes) {
     const auto& request = std::get<v1::RegisterNodeRequest>(change.requests.at(0));
     v1::Node& node = cluster.nodes.emplace_back();
@@ -40,7 +40,7 @@ void CheckNodes(const inventory::Inventory& items) {
 
 // Every item is accounted for, and the server would accept every request.
 void CheckVms(const inventory::Inventory& items) {
-  inventory::ClusterView cluster = {.level = inventory::kPatchLevel};
+  inventory::ClusterView cluster;
   cluster.nodes.emplace_back().set_name("n");
   cluster.nodes[0].mutable_traits()->add_gpus()->set_count(2);
   const inventory::Plan plan = PlanVms(items, cluster, {}).value();

@@ -27,14 +27,13 @@ bool Contradicts(const v1::Group& group, v1::GroupRule::Kind kind) {
 
 }  // namespace
 
-GroupPlanner::GroupPlanner(const ClusterView& cluster, Plan& plan)
-    : level_(cluster.level), plan_(plan) {
+GroupPlanner::GroupPlanner(const ClusterView& cluster, Plan& plan) : plan_(plan) {
   for (const v1::Group& group : cluster.groups) existing_[{group.tenant(), group.name()}] = &group;
   for (const v1::Vm& vm : cluster.vms) {
     const auto scope = vm.labels().find(kRuleScopeLabel);
     if (scope == vm.labels().end()) continue;
     for (const std::string& group : vm.needs().groups())
-      scopes_[{OwnerOf(vm.tenant()), group}].insert(scope->second);
+      scopes_[{TenantOrDefault(vm.tenant()), group}].insert(scope->second);
   }
 }
 
@@ -45,7 +44,7 @@ void GroupPlanner::AddRules(const Item& item, const std::string& tenant, const v
     if (is_new) {
       const std::string scoped =
           absl::StrCat(source.scope, source.scope.empty() ? "" : ".", source.name);
-      rule.owner = OwnerOf(tenant);
+      rule.owner = TenantOrDefault(tenant);
       rule.source = source;
       rule.plain_name = DeriveName(source.name);
       rule.scoped_name = DeriveName(scoped);
@@ -84,9 +83,6 @@ std::vector<std::string> GroupPlanner::Join(Item& item, v1::Vm& vm) {
     if (groups.size() == scheduler::kMaxGroupsOfAVm) {
       item.Warn(absl::StrCat("dropped rule ", rule.group, " beyond the limit of ",
                              scheduler::kMaxGroupsOfAVm, " groups"));
-    } else if (vm.vm_id() != 0 && level_ < kPatchLevel) {
-      item.Warn(absl::StrCat("dropped rule ", rule.group,
-                             "; joining a group later needs feature level 3"));
     } else {
       EnsureExists(rule);
       vm.mutable_needs()->add_groups(rule.group);
@@ -96,13 +92,8 @@ std::vector<std::string> GroupPlanner::Join(Item& item, v1::Vm& vm) {
   return joined;
 }
 
-std::string GroupPlanner::OwnerOf(const std::string& tenant) const {
-  return level_ >= kPatchLevel ? TenantOrDefault(tenant) : "";
-}
-
-GroupPlanner::RuleKey GroupPlanner::KeyOf(const std::string& tenant,
-                                          const AffinityRule& rule) const {
-  return {OwnerOf(tenant), rule.scope, rule.name, rule.kind};
+GroupPlanner::RuleKey GroupPlanner::KeyOf(const std::string& tenant, const AffinityRule& rule) {
+  return {TenantOrDefault(tenant), rule.scope, rule.name, rule.kind};
 }
 
 const v1::Group* GroupPlanner::FindGroup(const Rule& rule, const std::string& name) const {
@@ -147,17 +138,14 @@ std::string GroupPlanner::NewGroup(const Rule& rule) const {
 void GroupPlanner::EnsureExists(const Rule& rule) {
   if (FindGroup(rule, rule.group) != nullptr || !created_.emplace(rule.owner, rule.group).second)
     return;
-  const auto with_rule = [&](auto request) -> Request {
-    request.set_name(rule.group);
-    request.add_rules()->set_kind(rule.source.kind);
-    return request;
-  };
-  v1::CreateGroupRequest owned;
-  owned.set_tenant(rule.owner);
+  v1::CreateGroupRequest request;
+  request.set_tenant(rule.owner);
+  request.set_name(rule.group);
+  request.add_rules()->set_kind(rule.source.kind);
   plan_.changes.push_back(
       {.stage = Stage::kCreateGroup,
        .text = absl::StrCat("create group ", rule.group, ": ", KindName(rule.source.kind)),
-       .requests = {rule.owner.empty() ? with_rule(v1::SetGroupRequest()) : with_rule(owned)}});
+       .requests = {std::move(request)}});
   plan_.warnings.Add("assumed that rules are enabled and required, and made them groups",
                      rule.group);
 }

@@ -45,8 +45,7 @@ class GroupPlanner {
     std::string group{};
   };
 
-  std::string OwnerOf(const std::string& tenant) const;
-  RuleKey KeyOf(const std::string& tenant, const AffinityRule& rule) const;
+  static RuleKey KeyOf(const std::string& tenant, const AffinityRule& rule);
   const v1::Group* FindGroup(const Rule& rule, const std::string& name) const;
   bool IsAvailable(const Rule& rule, const std::string& name) const;
   bool HasOtherScope(const Rule& rule, const std::string& name) const;
@@ -54,7 +53,6 @@ class GroupPlanner {
   std::string NewGroup(const Rule& rule) const;
   void EnsureExists(const Rule& rule);
 
-  const uint32_t level_;
   Plan& plan_;
   std::map<RuleKey, Rule> rules_;
   std::map<GroupKey, const v1::Group*> existing_;

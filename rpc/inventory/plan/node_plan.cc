@@ -28,15 +28,14 @@ namespace blixard::rpc::inventory {
 namespace {
 
 // Merges an item into a node, which is empty if it is new. Builds the resulting node and the
-// equivalent patch together, since registration and older clusters need the former.
+// equivalent patch together, since a registration needs the former.
 class NodeMerge {
  public:
-  NodeMerge(Item& item, v1::Node node, uint32_t level)
+  NodeMerge(Item& item, v1::Node node)
       : item_(item),
         node_(std::move(node)),
         read_(PreconditionOf(node_)),
         traits_(*node_.mutable_traits()),
-        level_(level),
         is_new_(!node_.has_capacity()) {}
 
   const v1::Node& node() const { return node_; }
@@ -60,9 +59,8 @@ class NodeMerge {
     for (const auto& [name, amount] : resources) MergeResource(name, amount);
     MergeNodeLabels();
     if (details_.empty()) return {};
-    if (level_ < kAttributesLevel) DropAttributes();
     Validate();
-    if (!item_.error.empty() || details_.empty()) return {};
+    if (!item_.error.empty()) return {};
     std::vector<Request> requests = {MakeRequest()};
     AddPreconditions(read_, requests);
     return {.stage = is_new_ ? Stage::kCreate : Stage::kUpdate,
@@ -79,10 +77,7 @@ class NodeMerge {
     *node_.mutable_capacity() = size;
     // Version 0.1.0 stored an unknown size as 0, so a repeated import repairs that.
     const bool is_unknown = !item_.disk_gib && size.disk_gib() == 0;
-    if (level_ < kPatchLevel) {
-      if (is_unknown)
-        item_.Warn("no disk size; below feature level 3, such nodes take only VMs without a disk");
-    } else if (is_unknown != traits_.disk_unknown()) {
+    if (is_unknown != traits_.disk_unknown()) {
       if (is_unknown) item_.Warn("no disk size; disk will not limit placement");
       traits_.set_disk_unknown(is_unknown);
       patch_.set_disk_unknown(is_unknown);
@@ -157,9 +152,6 @@ class NodeMerge {
     }
     if (CountGpus(node_, "") > total) return item_.Warn("kept GPUs that are not in the file");
     uint32_t missing = total - CountGpus(node_, "");
-    if (missing > 0 && level_ < kPatchLevel && node_.vms() > 0) {
-      return item_.Warn("dropped new GPUs; below feature level 3, only an empty node can get them");
-    }
     for (const auto& [source_model, count] : item_.gpus) {
       const std::string model = source_model.empty() ? "gpu" : DeriveName(source_model);
       const uint32_t added = std::min(missing, count - std::min(count, CountGpus(node_, model)));
@@ -180,8 +172,6 @@ class NodeMerge {
   }
 
   void MergeResource(const std::string& name, uint32_t amount) {
-    if (level_ < kPatchLevel)
-      return item_.Warn(absl::StrCat("dropped resource ", name, ", which needs feature level 3"));
     auto& others = *traits_.mutable_others();
     const auto old = std::find_if(others.begin(), others.end(),
                                   [&](const auto& other) { return other.name() == name; });
@@ -200,47 +190,30 @@ class NodeMerge {
   void MergeNodeLabels() {
     LabelMap labels;
     labels.swap(*traits_.mutable_labels());
-    const LabelLimits limits = {
-        .count = level_ >= kPatchLevel ? scheduler::kMaxNodeLabels : scheduler::kMaxLabels,
-        .other_bytes = traits_.ByteSizeLong()};
+    const LabelLimits limits = {.count = scheduler::kMaxNodeLabels,
+                                .other_bytes = traits_.ByteSizeLong()};
     if (limits.other_bytes > scheduler::kMaxSpecBytes) item_.Fail("the taints are too large");
     *patch_.mutable_labels() = MergeLabels(item_, node_.name(), limits, labels);
     labels.swap(*traits_.mutable_labels());
     if (!patch_.labels().empty()) details_.push_back(DescribeLabels(patch_.labels()));
   }
 
-  // At feature level 0, a node is only a name and a fixed size.
-  void DropAttributes() {
-    const size_t kept = patch_.has_capacity() ? 1 : 0;
-    if (traits_.cordoned() || !traits_.taints().empty() || (kept > 0 && !is_new_)) {
-      return item_.Fail("cordons, taints and updates need feature level 1");
-    }
-    for (; details_.size() > kept; details_.pop_back())
-      item_.Warn("dropped at feature level 0: " + details_.back());
-    traits_.Clear();
-  }
-
   void Validate() {
     scheduler::NodeSpec spec = {.name = node_.name(), .capacity = ToResources(node_.capacity())};
     TakeTraits(traits_, spec);
-    if (level_ >= kPatchLevel) spec.cells.clear();  // A patch scales them to the new capacity.
+    spec.cells.clear();  // A patch scales them to the new capacity.
     if (const absl::Status status = scheduler::ValidateNode(spec); !status.ok())
       item_.Fail(std::string(status.message()));
   }
 
-  template <class Message>
-  Message WholeNode(bool with_traits) const {
-    Message request;
-    request.set_name(node_.name());
-    *request.mutable_capacity() = node_.capacity();
-    if (with_traits) *request.mutable_traits() = traits_;
-    return request;
-  }
-
   Request MakeRequest() {
-    if (is_new_) return WholeNode<v1::RegisterNodeRequest>(traits_.ByteSizeLong() > 0);
-    if (level_ < kPatchLevel)
-      return WholeNode<v1::UpdateNodeRequest>(!patch_.has_capacity() || details_.size() > 1);
+    if (is_new_) {
+      v1::RegisterNodeRequest request;
+      request.set_name(node_.name());
+      *request.mutable_capacity() = node_.capacity();
+      if (traits_.ByteSizeLong() > 0) *request.mutable_traits() = traits_;
+      return request;
+    }
     patch_.set_name(node_.name());
     return patch_;
   }
@@ -249,10 +222,9 @@ class NodeMerge {
   v1::Node node_;
   const v1::Precondition read_;
   v1::NodeTraits& traits_;
-  const uint32_t level_;
   const bool is_new_;
   v1::PatchNodeRequest patch_;
-  std::vector<std::string> details_;  // one per change, the capacity first
+  std::vector<std::string> details_;  // one per change
 };
 
 std::vector<Match> MatchNodes(const std::vector<Item>& items, const ClusterView& cluster) {
@@ -293,7 +265,7 @@ Plan PlanNodes(Inventory inventory, const ClusterView& cluster, const v1::Overco
       continue;
     }
     if (match.duplicate_of) item.Fail("duplicate of " + inventory.items[*match.duplicate_of].where);
-    NodeMerge merge(item, std::move(node), cluster.level);
+    NodeMerge merge(item, std::move(node));
     plan.Add(item, match, item.error.empty() ? merge.Run(overcommit) : Change());
     if (item.error.empty() && merge.changes_reported_hardware()) {
       plan.cautions.Add(

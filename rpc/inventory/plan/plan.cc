@@ -22,9 +22,7 @@ std::string DescribeCompute(const v1::Resources& size) {
 void AddPreconditions(v1::Precondition read, std::vector<Request>& requests) {
   const auto add = [&]<class Message>(Message& request) {
     if constexpr (requires { request.precondition(); }) *request.mutable_precondition() = read;
-    if constexpr (std::is_same_v<Message, v1::PatchVmRequest> ||
-                  std::is_same_v<Message, v1::UpdateVmRequest>)
-      read.clear_version();
+    if constexpr (std::is_same_v<Message, v1::PatchVmRequest>) read.clear_version();
     if constexpr (std::is_same_v<Message, v1::SetGuestOptionsRequest>) read.clear_guest_options();
     if constexpr (std::is_same_v<Message, v1::SetVmOptionsRequest> ||
                   std::is_same_v<Message, v1::SetVmTemplateRequest>)

@@ -4,7 +4,6 @@
 #define BLIXARD_RPC_INVENTORY_PLAN_PLAN_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -20,13 +19,7 @@
 
 namespace blixard::rpc::inventory {
 
-// The feature levels that an import distinguishes.
-inline constexpr uint32_t kAttributesLevel = 1;  // labels, taints, updates and adoption
-inline constexpr uint32_t kPatchLevel = 3;       // patches, unknown disk sizes and tenant groups
-inline constexpr uint32_t kLifecycleLevel = 4;   // stopped VMs and migrations
-
 struct ClusterView {
-  uint32_t level = 0;
   std::vector<v1::Node> nodes{};
   // Only for VM imports.
   std::vector<v1::Vm> vms{};
@@ -35,14 +28,14 @@ struct ClusterView {
 };
 
 using Request =
-    std::variant<v1::RegisterNodeRequest, v1::UpdateNodeRequest, v1::PatchNodeRequest,
-                 v1::CreateVmRequest, v1::UpdateVmRequest, v1::PatchVmRequest, v1::SetGroupRequest,
-                 v1::CreateGroupRequest, v1::SubmitVmsRequest, v1::MigrateVmRequest,
-                 v1::SetVmStateRequest, v1::ConfirmStepRequest, v1::SubmitGuestsRequest,
-                 v1::SetVmOptionsRequest, v1::SetGuestOptionsRequest, v1::SetVmTemplateRequest,
-                 v1::PatchGroupRequest, v1::SetDisruptionBudgetRequest, v1::SetQuotaRequest,
-                 v1::SetTenantLimitsRequest, v1::SetPoolRequest, v1::UpdateSettingsRequest,
-                 v1::DeleteVmRequest, v1::RemoveNodeRequest, v1::PlaceVmsRequest>;
+    std::variant<v1::RegisterNodeRequest, v1::PatchNodeRequest, v1::CreateVmRequest,
+                 v1::PatchVmRequest, v1::CreateGroupRequest, v1::SubmitVmsRequest,
+                 v1::MigrateVmRequest, v1::SetVmStateRequest, v1::ConfirmStepRequest,
+                 v1::SubmitGuestsRequest, v1::SetVmOptionsRequest, v1::SetGuestOptionsRequest,
+                 v1::SetVmTemplateRequest, v1::PatchGroupRequest, v1::SetDisruptionBudgetRequest,
+                 v1::SetQuotaRequest, v1::SetTenantLimitsRequest, v1::SetPoolRequest,
+                 v1::UpdateSettingsRequest, v1::DeleteVmRequest, v1::RemoveNodeRequest,
+                 v1::PlaceVmsRequest>;
 
 // Makes consecutive writes to one object conditional on `read`. Each omits what an earlier one
 // changes.

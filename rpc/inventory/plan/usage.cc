@@ -49,7 +49,7 @@ Amounts AmountsOf(const v1::TenantAmounts& amounts, int64_t unset) {
           get(amounts.has_gpu_milli(), amounts.gpu_milli())};
 }
 
-// Computed here because older servers do not report it, and a planned node has no report yet.
+// Computed here because a planned node has no report yet.
 Amounts Allocatable(const v1::Node& node, const v1::Overcommit& overcommit) {
   Amounts amounts = AmountsOf(node.capacity());
   const Amounts reserved = AmountsOf(node.traits().reserved());
@@ -119,10 +119,10 @@ void Usage::Book(const v1::Vm& vm, int sign) {
 absl::Status Usage::CheckResize(const v1::Vm& from, const v1::Vm& to, const v1::Node& node) const {
   const Amounts before = AmountsOf(from);
   Amounts after = AmountsOf(to);
-  const bool checks_all = cluster_.level < kPatchLevel;  // Later levels check only what grows.
+  // The cluster checks only what grows.
   const auto excess = [&](Amounts used, const Amounts& limit) {
     for (size_t i = 0; i < used.size(); ++i)
-      used[i] = checks_all || after[i] > before[i] ? used[i] + after[i] - before[i] : 0;
+      used[i] = after[i] > before[i] ? used[i] + after[i] - before[i] : 0;
     return DescribeExcess(used, limit);
   };
   const Account& tenant = tenants_.at(TenantOrDefault(to.tenant()));
@@ -133,8 +133,7 @@ absl::Status Usage::CheckResize(const v1::Vm& from, const v1::Vm& to, const v1::
   if (!HasDiskOnNode(to)) after[kDisk] = before[kDisk];
   std::string over =
       excess(nodes_.at(node.name()).used, Allocatable(node, node.traits().overcommit()));
-  if (over.empty() && !checks_all)
-    over = excess(before, Allocatable(node, {}));  // the physical size
+  if (over.empty()) over = excess(before, Allocatable(node, {}));  // the physical size
   if (over.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("the new size does not fit on ", node.name(), " (", over,

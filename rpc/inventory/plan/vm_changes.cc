@@ -22,15 +22,6 @@ namespace {
 
 bool HasAgent(const v1::Node& node) { return node.status().incarnation() != 0; }
 
-// Below level 3, a node whose disk is overfull accepts no VM at all, not even a diskless one.
-void DropUncountableDisk(Item& item, const v1::Node* node, uint32_t level) {
-  if (level >= kPatchLevel || node == nullptr || node->capacity().disk_gib() > 0 ||
-      item.disk_gib.value_or(0) == 0)
-    return;
-  item.Warn("dropped the disk size, since the node has none; import both again at feature level 3");
-  item.disk_gib.reset();
-}
-
 LabelMap MergeVmLabels(Item& item, v1::Vm& vm) {
   return MergeLabels(item, vm.name(),
                      {.count = scheduler::kMaxLabels, .other_bytes = vm.needs().ByteSizeLong()},
@@ -71,7 +62,7 @@ class VmUpdate {
     if (vm_.node_name() != node_.name()) RecordMigration();
     if (!item_.error.empty()) return {};
     Rebook([&] { vm_.set_node_name(node_.name()); });
-    const v1::VmNeeds needs = NeedsOf(item_, &node_, context_.level);
+    const v1::VmNeeds needs = NeedsOf(item_, &node_);
     Resize();
     AddGpus(needs);
     AddConstraints(needs);
@@ -82,10 +73,10 @@ class VmUpdate {
     }
     *patch_.mutable_labels() = MergeVmLabels(item_, vm_);
     if (!patch_.labels().empty()) details_.push_back(DescribeLabels(patch_.labels()));
-    if (patch_.ByteSizeLong() > 0) SendPatch(patch_);
+    if (patch_.ByteSizeLong() > 0) Send(patch_);
     for (const auto& [patch, expected] : resizes_) {
       change_.resizes[change_.requests.size()] = expected;
-      SendPatch(patch);
+      Send(patch);
     }
     RecordState();
     AddPreconditions(read, change_.requests);
@@ -110,8 +101,6 @@ class VmUpdate {
   // make it remove a running guest.
   absl::string_view MigrationObstacle() const {
     const v1::Node* const source = context_.nodes.Get(vm_.node_name());
-    if (context_.level < kLifecycleLevel)
-      return "delete it with blixardctl vm delete and import it again";
     if (!context_.options.record_migrations) return "pass --record-migrations to record the move";
     if (!vm_.status().target().empty()) return "confirm or cancel its current migration first";
     if (HasAgent(node_) || (source != nullptr && HasAgent(*source)))
@@ -161,7 +150,6 @@ class VmUpdate {
   }
 
   void Resize() {
-    DropUncountableDisk(item_, &node_, context_.level);
     const v1::Resources size = SizeOf(item_, vm_.resources());
     const std::optional<v1::ResourcesPatch> patch = Difference(vm_.resources(), size);
     if (!patch) return;
@@ -175,8 +163,6 @@ class VmUpdate {
     const uint32_t count = needs.gpus().count();
     if (count == vm_.needs().gpus().count()) return;
     if (count == 0) return item_.Warn("kept GPUs that are not in the file");
-    if (context_.level < kPatchLevel)
-      return item_.Warn("dropped a change of GPUs, which needs feature level 3");
     v1::Vm resized = vm_;
     *resized.mutable_needs()->mutable_gpus() = needs.gpus();
     *AddResize(resized, absl::StrCat("GPUs ", count)).mutable_gpus() = needs.gpus();
@@ -186,7 +172,7 @@ class VmUpdate {
   void AddConstraints(const v1::VmNeeds& needs) {
     const auto fill = [&](const std::string& name, const auto& wanted, auto* current, auto* patch) {
       if (wanted.empty()) return;
-      if (current->empty() && context_.level >= kPatchLevel) {
+      if (current->empty()) {
         *patch = *current = wanted;
         details_.push_back(name);
       } else if (!ContainsAll(*current, wanted)) {
@@ -230,20 +216,12 @@ class VmUpdate {
     });
   }
 
-  void SendPatch(const v1::PatchVmRequest& patch) {
-    if (context_.level >= kPatchLevel) return Send(patch);
-    v1::UpdateVmRequest request;
-    if (patch.has_resources()) *request.mutable_resources() = SizeOf(item_, vm_.resources());
-    if (!patch.labels().empty()) *request.mutable_labels()->mutable_labels() = vm_.labels();
-    Send(request);
-  }
-
   // An import only records. It never makes an agent act, or overrides a start or stop in progress.
   void RecordState() {
     const v1::VmStatus& status = vm_.status();
     const bool is_running = item_.state == ItemState::kRunning;
     const v1::VmState state = is_running ? v1::VM_STATE_RUNNING : v1::VM_STATE_STOPPED;
-    if (context_.level < kLifecycleLevel || status.desired() == state) return;
+    if (status.desired() == state) return;
     if (!context_.options.keep_stopped)
       return item_.Warn("running, but recorded as stopped; --keep-stopped records the start");
     if (HasAgent(node_) || status.observed() != status.desired()) {
@@ -270,9 +248,8 @@ class VmUpdate {
 
 Change PlanNewVm(Item& item, v1::Vm vm, const v1::Node* node, VmContext& context) {
   if (!item.disk_gib) item.Warn("no disk size; counted 0 GiB");
-  DropUncountableDisk(item, node, context.level);
   *vm.mutable_resources() = SizeOf(item, {});
-  *vm.mutable_needs() = NeedsOf(item, node, context.level);
+  *vm.mutable_needs() = NeedsOf(item, node);
   if (!context.options.any_cluster) {
     for (v1::LabelExpression& boundary : BoundariesOf(item, node))
       *vm.mutable_needs()->add_required() = std::move(boundary);

@@ -18,7 +18,6 @@
 namespace blixard::rpc::inventory {
 
 struct VmContext {
-  uint32_t level;
   const VmImportOptions& options;
   NodeFinder nodes;
   Usage usage;

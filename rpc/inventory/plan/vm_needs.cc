@@ -26,17 +26,8 @@ bool HasResource(const v1::Node& node, const std::string& name) {
                      [&](const auto& other) { return other.name() == name; });
 }
 
-v1::VmNeeds ConstraintsOf(Item& item, uint32_t level) {
-  v1::VmNeeds needs = item.needs;
-  if (level < kPatchLevel && !needs.alternatives().empty()) {
-    item.Warn("dropped a node affinity with several terms, which needs feature level 3");
-    needs.clear_alternatives();
-  }
-  for (v1::Toleration& toleration : *needs.mutable_tolerations()) {
-    if (level >= kPatchLevel || toleration.effect() == v1::Toleration::ANY_EFFECT) continue;
-    item.Warn("dropped the effects of tolerations, which need feature level 3");
-    toleration.clear_effect();
-  }
+v1::VmNeeds ConstraintsOf(Item& item) {
+  const v1::VmNeeds& needs = item.needs;
   const absl::Status valid = scheduler::ValidateNeeds(ToNeeds(SizeOf(item, {}), needs));
   if (valid.ok() && needs.ByteSizeLong() <= kMaxConstraintBytes) return needs;
   item.Warn(absl::StrCat("dropped selectors and tolerations (",
@@ -64,8 +55,8 @@ void AddGpus(Item& item, const v1::Node* node, v1::VmNeeds& needs) {
 
 }  // namespace
 
-v1::VmNeeds NeedsOf(Item& item, const v1::Node* node, uint32_t level) {
-  v1::VmNeeds needs = ConstraintsOf(item, level);
+v1::VmNeeds NeedsOf(Item& item, const v1::Node* node) {
+  v1::VmNeeds needs = ConstraintsOf(item);
   AddGpus(item, node, needs);
   for (const auto& [name, amount] : item.extended_resources) {
     if (node == nullptr || !HasResource(*node, name)) {

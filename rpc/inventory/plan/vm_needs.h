@@ -1,9 +1,8 @@
-// Fits a VM's constraints and devices to what its node and the cluster support.
+// Fits a VM's constraints and devices to what its node has and a spec can hold.
 // What does not fit is dropped with a warning, because the VM uses CPU and memory either way.
 #ifndef BLIXARD_RPC_INVENTORY_PLAN_VM_NEEDS_H_
 #define BLIXARD_RPC_INVENTORY_PLAN_VM_NEEDS_H_
 
-#include <cstdint>
 #include <vector>
 
 #include "rpc/inventory/plan/plan.h"
@@ -13,7 +12,7 @@
 namespace blixard::rpc::inventory {
 
 // `node` is null if the scheduler will choose it.
-v1::VmNeeds NeedsOf(Item& item, const v1::Node* node, uint32_t level);
+v1::VmNeeds NeedsOf(Item& item, const v1::Node* node);
 
 // The selector that keeps the VM within its boundaries. Warns if its node lacks their labels.
 std::vector<v1::LabelExpression> BoundariesOf(Item& item, const v1::Node* node);

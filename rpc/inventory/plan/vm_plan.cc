@@ -10,7 +10,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "rpc/client/level_error.h"
 #include "rpc/inventory/plan/matching.h"
 #include "rpc/inventory/plan/names.h"
 #include "rpc/inventory/plan/usage.h"
@@ -60,8 +59,7 @@ class VmPlanner {
       : cluster_(cluster),
         options_(options),
         plan_(plan),
-        context_{.level = cluster.level,
-                 .options = options,
+        context_{.options = options,
                  .nodes = NodeFinder(cluster.nodes),
                  .usage = Usage(cluster),
                  .groups = GroupPlanner(cluster, plan)} {}
@@ -194,15 +192,6 @@ absl::StatusOr<Plan> PlanVms(Inventory inventory, const ClusterView& cluster,
   if (absl::Status valid = scheduler::ValidateName({.field = "--tenant", .value = tenant});
       !valid.ok())
     return valid;
-  const char* const flag = options.keep_stopped        ? "--keep-stopped"
-                           : options.record_migrations ? "--record-migrations"
-                                                       : nullptr;
-  if (const uint32_t level = flag != nullptr ? kLifecycleLevel : kAttributesLevel;
-      cluster.level < level) {
-    return MarkLevelTooLow(absl::FailedPreconditionError(
-        absl::StrCat(flag != nullptr ? flag : "importing VMs", " needs feature level ", level,
-                     "; finish upgrading all replicas first")));
-  }
   Plan plan = {.warnings = std::move(inventory.warnings)};
   VmPlanner(cluster, options, plan).Run(inventory.items);
   return plan;

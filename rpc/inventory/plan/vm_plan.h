@@ -22,8 +22,7 @@ struct VmImportOptions {
   std::function<absl::Status(const std::string& pool, int64_t gib)> check_pool{};
 };
 
-// kFailedPrecondition if the cluster's feature level is too low for `options`; kInvalidArgument for
-// an invalid tenant.
+// kInvalidArgument for an invalid tenant.
 absl::StatusOr<Plan> PlanVms(Inventory inventory, const ClusterView& cluster,
                              const VmImportOptions& options);
 

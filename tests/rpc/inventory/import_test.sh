@@ -59,7 +59,7 @@ resize 0 "1 created, 1 updated" 4,1 4,1
 resize 0 "2 updated" 6,1 2,1
 resize 1 "does not fit on K-ln (9 of 8 vCPU)" 7,1 2,1
 resize 1 ':2 "' 7,1 2,1 # the line of the refused size
-expect 0 "" ctl tenant quota blue --memory-gib 3
+expect 0 "" ctl tenant set blue --memory-gib 3
 resize 1 "1 updated, 0 unchanged, 1 failed" 6,2 2,2
 reported "exceeds the tenant's quota"
 
