@@ -58,7 +58,6 @@ int main(int argc, char** argv) {
   blixard::rpc::AddContextCommand(app, context);
   blixard::rpc::AddEventsCommand(app, context);
   blixard::rpc::AddGroupCommand(app, context);
-  blixard::rpc::AddGroupBudget(*app.get_subcommand("group"), context);
   blixard::rpc::AddMaintenanceCommand(app, context);
   blixard::rpc::AddNodeCommand(app, context);
   blixard::rpc::AddNodeLifecycle(*app.get_subcommand("node"), context);
@@ -70,9 +69,7 @@ int main(int argc, char** argv) {
   blixard::rpc::AddReplayCommand(app, context);
   blixard::rpc::AddReservationCommand(app, context);
   blixard::rpc::AddTenantCommand(app, context);
-  blixard::rpc::AddTenantLimits(*app.get_subcommand("tenant"), context);
   blixard::rpc::AddVmCommand(app, context);
-  blixard::rpc::AddCpuFeatures(app, context);
   blixard::rpc::AddLoadCommands(app, context);
   blixard::rpc::AddWalCommand(app, context);
   blixard::rpc::AddWatchCommand(app, context);

@@ -44,10 +44,7 @@ void CommandContext::Fail(const absl::Status& status, const char* advice) {
       std::cerr << EscapeText(members->level_holders()) << "\n";
     }
   }
-  // With TLS, version 0.1.0 denies the methods that it does not know, in these words.
-  const bool is_unknown_method = absl::IsPermissionDenied(status) &&
-                                 absl::StrContains(status.message(), "want the role of nobody");
-  switch (is_unknown_method ? absl::StatusCode::kUnimplemented : status.code()) {
+  switch (status.code()) {
     case absl::StatusCode::kInvalidArgument:
       exit_code = kExitUsage;
       break;
@@ -55,10 +52,6 @@ void CommandContext::Fail(const absl::Status& status, const char* advice) {
     case absl::StatusCode::kDeadlineExceeded:
       if (!absl::StrContains(status.message(), kHandshakeErrorPrefix)) std::cerr << advice << "\n";
       exit_code = kExitUnavailable;
-      break;
-    case absl::StatusCode::kUnimplemented:
-      std::cerr << "this command needs a newer blixardd; upgrade all replicas\n";
-      exit_code = kExitRefused;
       break;
     default:
       AdviseOnKeptDisks(*this, status.message());

@@ -22,7 +22,7 @@ constexpr int kWrongUsage = 2;
 std::string HelpOfAll(const CLI::App& app, const std::string& parents) {
   std::string text = app.help(parents);
   const std::string path = parents.empty() ? app.get_name() : parents + " " + app.get_name();
-  for (const CLI::App* const command : VisibleSubcommands(app)) {
+  for (const CLI::App* const command : SubcommandsOf(app)) {
     text += "\n" + HelpOfAll(*command, path);
   }
   return text;

@@ -12,7 +12,6 @@ void AddApplyCommands(CLI::App& app, CommandContext& context);
 void AddBackupCommand(CLI::App& app, CommandContext& context);
 void AddClusterCommand(CLI::App& app, CommandContext& context);
 void AddContextCommand(CLI::App& app, CommandContext& context);
-void AddCpuFeatures(CLI::App& app, CommandContext& context);
 void AddEventsCommand(CLI::App& app, CommandContext& context);
 void AddGroupCommand(CLI::App& app, CommandContext& context);
 void AddLoadCommands(CLI::App& app, CommandContext& context);
@@ -38,21 +37,15 @@ void AddStartRestored(CLI::App& cluster, CommandContext& context);
 void AddClusterSettings(CLI::App& cluster, CommandContext& context);
 void AddMembersCommands(CLI::App& cluster, CommandContext& context);
 
-void AddGroupBudget(CLI::App& group, CommandContext& context);
-
 void AddNodeImport(CLI::App& node, CommandContext& context);
 void AddNodeRebind(CLI::App& node, CommandContext& context);
 void AddNodeSet(CLI::App& node, CommandContext& context);
-void AddNodeUpdate(CLI::App& node, CommandContext& context);
-
-void AddTenantLimits(CLI::App& tenant, CommandContext& context);
 
 void AddReportLoad(CLI::App& vm, CommandContext& context);
 void AddVmImport(CLI::App& vm, CommandContext& context);
 void AddVmList(CLI::App& vm, CommandContext& context);
 void AddVmLifecycle(CLI::App& vm, CommandContext& context);
 void AddVmSet(CLI::App& vm, CommandContext& context);
-void AddVmUpdate(CLI::App& vm, CommandContext& context);
 
 }  // namespace blixard::rpc
 

@@ -138,7 +138,7 @@ WordList ListValues(CLI::App& app, const Position& position, const std::string& 
 WordList ListArguments(CLI::App& app, const Position& position) {
   const CLI::App& command = *position.command;
   WordList words;
-  for (const CLI::App* const subcommand : VisibleSubcommands(command))
+  for (const CLI::App* const subcommand : SubcommandsOf(command))
     words.push_back(subcommand->get_name());
   if (!words.empty()) return words;
   if (const CLI::Option* const shell = command.get_option_no_throw("shell"))
@@ -155,7 +155,6 @@ WordList ListFlags(const CLI::App* command) {
   WordList flags;
   for (; command != nullptr; command = command->get_parent()) {
     for (const CLI::Option* const option : command->get_options()) {
-      if (option->get_group() == kHiddenFlags) continue;
       if (option->nonpositional() && std::ranges::count(flags, option->get_name()) == 0)
         flags.push_back(option->get_name());
     }

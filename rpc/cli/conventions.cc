@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <iostream>
-#include <map>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -30,23 +29,6 @@ void AddAliases(CLI::App& parent) {
     CLI::App& command = **std::ranges::find_if(commands, has_verb);
     for (const std::string& verb : verbs) {
       if (verb != command.get_name()) command.alias(verb);
-    }
-  }
-}
-
-// Released commands whose work their object's `set` does. Scripts may still call them.
-void HideReplacedCommands(CLI::App& app) {
-  const std::map<std::string, std::vector<std::string>> replaced = {
-      {"group", {"budget"}},
-      {"node", {"cpu-features", "update"}},
-      {"tenant", {"limits", "quota"}},
-      {"vm", {"cpu-features", "options", "pin", "set-template", "unpin", "update"}}};
-  for (const auto& [object, verbs] : replaced) {
-    for (const std::string& verb : verbs) {
-      CLI::App& command = *app.get_subcommand(object)->get_subcommand(verb);
-      command.group("");
-      command.description(
-          absl::StrCat(command.get_description(), "; replaced by ", object, " set"));
     }
   }
 }
@@ -101,7 +83,6 @@ void AddConventions(CLI::App& app) {
   for (CLI::App* const object : app.get_subcommands([](CLI::App*) { return true; })) {
     if (object->get_name() != "cluster") AddAliases(*object);
   }
-  HideReplacedCommands(app);
   CheckBooleanFlags(app);
   AddCompletionCommand(app);
   const auto words = std::make_shared<std::vector<std::string>>();

@@ -10,8 +10,7 @@
 
 namespace blixard::rpc {
 
-// Adds the commands help, version and completion, and the aliases, and hides the replaced commands.
-// Call it after all others.
+// Adds the commands help, version and completion, and the aliases. Call it after all others.
 void AddConventions(CLI::App& app);
 
 // Catches unset shell variables in `words`, the arguments that `app` has parsed. Warns of an empty

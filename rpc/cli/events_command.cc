@@ -14,7 +14,6 @@
 #include "rpc/cli/commands.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/patching.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/text_table.h"
@@ -83,13 +82,6 @@ TextTable TabulateEvents(const v1::ListEventsResponse& all) {
   return table;
 }
 
-void WarnIfNotRecording(const CommandContext& context) {
-  constexpr uint32_t kEventsLevel = 6;
-  const auto level = context.Ask(v1::GetFeatureLevelRequest());
-  if (level.ok() && level->feature_level() < kEventsLevel)
-    PrintWarning("the cluster records events only from feature level 6 on; finish its upgrade");
-}
-
 absl::Status ListEvents(const EventFlags& flags, const CommandContext& context) {
   v1::ListEventsRequest request;
   request.set_consistency(flags.reads.consistency());
@@ -105,10 +97,7 @@ absl::Status ListEvents(const EventFlags& flags, const CommandContext& context) 
   request.set_since_unix_ms(ParseEventTime(flags.since).value_or(0));
   request.set_until_unix_ms(ParseEventTime(flags.until).value_or(0));
   request.set_last(flags.last);
-  const auto all = OperationCalls{context}.List(request);
-  if (all.ok() && all->events().empty() && request.consistency() != v1::CONSISTENCY_STALE)
-    WarnIfNotRecording(context);
-  return PrintListing(context, all, TabulateEvents);
+  return PrintListing(context, OperationCalls{context}.List(request), TabulateEvents);
 }
 
 }  // namespace
@@ -117,7 +106,7 @@ void PrintLatestEvents(const CommandContext& context, v1::ListEventsRequest requ
   constexpr uint32_t kShownEvents = 5;
   request.set_last(kShownEvents);
   const auto latest = OperationCalls{context}.Ask(request);
-  if (IsUnknownMethod(latest.status()) || absl::IsPermissionDenied(latest.status())) return;
+  if (absl::IsPermissionDenied(latest.status())) return;
   if (!latest.ok())
     return PrintWarning(absl::StrCat("cannot read the events: ", latest.status().message()));
   std::vector<std::string> lines;

@@ -6,8 +6,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -92,29 +92,25 @@ template <class Request>
 absl::Status Send(Request request, const char* result, const GroupFlags& flags,
                   const CommandContext& context) {
   request.set_name(flags.name);
-  if constexpr (!std::is_same_v<Request, v1::SetGroupRequest>) request.set_tenant(flags.tenant);
+  request.set_tenant(flags.tenant);
   return WithTenantHint(
       flags, PrintResponse(context, context.Ask(request), [&](const auto&) {
         PrintLine(fmt::format("group {} {}", GroupName(flags.tenant, flags.name), result));
       }));
 }
 
-// Shared groups are added and removed with SetGroup, which also works below feature level 3.
 absl::Status AddGroup(const GroupFlags& flags, const CommandContext& context) {
-  v1::SetGroupRequest shared;
-  if (absl::Status valid = AddRules(flags.rules, shared.mutable_rules()); !valid.ok()) return valid;
-  if (shared.rules().empty()) {
+  v1::CreateGroupRequest request;
+  if (absl::Status valid = AddRules(flags.rules, request.mutable_rules()); !valid.ok())
+    return valid;
+  if (request.rules().empty()) {
     return absl::InvalidArgumentError(
         "a group needs at least one rule: set --together, --apart or --spread");
   }
-  if (flags.tenant.empty()) return Send(shared, "added", flags, context);
-  v1::CreateGroupRequest owned;
-  *owned.mutable_rules() = shared.rules();
-  return Send(owned, "added", flags, context);
+  return Send(request, "added", flags, context);
 }
 
 absl::Status RemoveGroup(const GroupFlags& flags, const CommandContext& context) {
-  if (flags.tenant.empty()) return Send(v1::SetGroupRequest(), "removed", flags, context);
   return Send(v1::DeleteGroupRequest(), "removed", flags, context);
 }
 
@@ -175,13 +171,29 @@ TextTable TabulateGroups(const v1::ListGroupsResponse& all,
   return table;
 }
 
+void KeepBudgetsOf(const v1::ListGroupsResponse& shown, v1::ListPoliciesResponse& policies) {
+  std::set<std::string> names;
+  for (const v1::Group& group : shown.groups())
+    names.insert(GroupName(group.tenant(), group.name()));
+  const auto is_other = [&](const v1::DisruptionBudget& budget) {
+    return !names.contains(GroupName(budget.tenant(), budget.group()));
+  };
+  auto& budgets = *policies.mutable_budgets();
+  budgets.erase(std::remove_if(budgets.begin(), budgets.end(), is_other), budgets.end());
+}
+
 absl::Status PrintGroups(const GroupFlags& flags, const CommandContext& context,
                          const absl::StatusOr<v1::ListGroupsResponse>& groups) {
   if (!groups.ok()) return WithTenantHint(flags, groups.status());
-  const auto policies = ListShownPolicies(context, flags.reads.consistency());
+  auto policies = ListShownPolicies(context, flags.reads.consistency());
   if (!policies.ok()) return policies.status();
-  return PrintListing(context, groups,
-                      [&](const auto& all) { return TabulateGroups(all, *policies); });
+  if (!context.json()) {
+    return PrintListing(context, groups,
+                        [&](const auto& all) { return TabulateGroups(all, policies->listed); });
+  }
+  KeepBudgetsOf(*groups, policies->listed);
+  PrintJsonWithPolicies(*groups, *policies, "budgets");
+  return absl::OkStatus();
 }
 
 absl::Status ListGroups(const GroupFlags& flags, const CommandContext& context) {
@@ -276,7 +288,9 @@ void AddNamedCommands(CLI::App& group, CommandContext& context) {
   CLI::App& get =
       *named("get", "Show a placement group and its rules", GetGroup, Targets::Use::kRead);
   flags->reads.AddTo(get);
-  get.footer("Example:\n  blixardctl group get blue/db");
+  get.footer(
+      "With --output json, budgets has its disruption budget, if it is set.\n\n"
+      "Example:\n  blixardctl group get blue/db");
 }
 
 void AddListings(CLI::App& group, CommandContext& context) {
@@ -284,7 +298,9 @@ void AddListings(CLI::App& group, CommandContext& context) {
   CLI::App& list = *group.add_subcommand("list", "List placement groups and their rules");
   list.add_option("--tenant", flags->tenant, "List only the groups that this tenant can join");
   flags->reads.AddTo(list);
-  list.footer("Example:\n  blixardctl group list");
+  list.footer(
+      "With --output json, budgets has their disruption budgets.\n\n"
+      "Example:\n  blixardctl group list");
   RunStep(list, flags, context, ListGroups);
   CLI::App& violations =
       *group.add_subcommand("violations", "List the rules that the current placement violates");

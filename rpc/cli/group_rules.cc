@@ -5,7 +5,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
-#include "rpc/cli/patching.h"
 #include "rpc/cli/text_output.h"
 #include "scheduler/core/tenants.h"
 
@@ -44,7 +43,7 @@ absl::Status WarnOfViolations(const CommandContext& context, const std::string& 
     request.set_tenant(tenant.empty() ? std::string(scheduler::kDefaultTenant) : tenant);
     before = AskForAll(context, request);
   }
-  if (IsUnknownMethod(before.status())) return change();
+  if (absl::IsPermissionDenied(before.status())) return change();
   if (!before.ok()) return before.status();
   if (absl::Status changed = change(); !changed.ok()) return changed;
 

@@ -24,7 +24,7 @@ std::string DescribeRule(const v1::GroupRule& rule);
 std::string DescribeViolation(const v1::Violation& violation);
 
 // Runs `change`, then warns of every violation that is new or different. A caller that may not see
-// all groups is warned about those of `tenant`. Version 0.1.0 of the server gives no warnings.
+// all groups is warned about those of `tenant`.
 absl::Status WarnOfViolations(const CommandContext& context, const std::string& tenant,
                               const std::function<absl::Status()>& change);
 

@@ -97,13 +97,12 @@ class HelpFormatter : public CLI::Formatter {
     std::string arguments;
     std::string options;
     for (const CLI::Option* option : app->get_options()) {
-      if (option->get_group() == kHiddenFlags) continue;
       const bool is_positional = !option->nonpositional();
       if (is_positional) absl::StrAppend(&usage, " ", make_option_usage(option));
       (is_positional ? arguments : options) += OptionRow(*option);
     }
     std::string commands;
-    for (const CLI::App* command : VisibleSubcommands(*app)) {
+    for (const CLI::App* command : SubcommandsOf(*app)) {
       commands +=
           FirstColumn(command->get_name()) + Wrap(command->get_description(), kDescriptionColumn);
     }
@@ -120,8 +119,8 @@ class HelpFormatter : public CLI::Formatter {
 
 void SetHelpFormat(CLI::App& app) { app.formatter(std::make_shared<HelpFormatter>()); }
 
-std::vector<const CLI::App*> VisibleSubcommands(const CLI::App& app) {
-  return app.get_subcommands([](const CLI::App* command) { return !command->get_group().empty(); });
+std::vector<const CLI::App*> SubcommandsOf(const CLI::App& app) {
+  return app.get_subcommands([](const CLI::App*) { return true; });
 }
 
 }  // namespace blixard::rpc

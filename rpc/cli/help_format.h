@@ -7,17 +7,13 @@
 
 namespace blixard::rpc {
 
-// The group of flags that help and completion omit. In CLI11's own hidden group, errors would lack
-// the flag's name.
-inline constexpr char kHiddenFlags[] = "Hidden";
-
 // Wraps the help of `app` and of subcommands added later at 100 columns, and lists each option's
 // allowed values, default and environment variable after its description. Indented footer lines are
 // examples and are printed verbatim.
 void SetHelpFormat(CLI::App& app);
 
-// The subcommands that help, errors and completion name. As in CLI11, an empty group hides one.
-std::vector<const CLI::App*> VisibleSubcommands(const CLI::App& app);
+// All subcommands of `app`, whether or not the command line names them.
+std::vector<const CLI::App*> SubcommandsOf(const CLI::App& app);
 
 }  // namespace blixard::rpc
 

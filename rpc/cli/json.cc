@@ -154,6 +154,18 @@ std::string ToJson(const Message& message) {
   return EscapeText(json);
 }
 
+std::string ToJsonWithList(const Message& message, const std::string& list, const Message& other) {
+  const FieldDescriptor* const field = other.GetDescriptor()->FindFieldByName(list);
+  CHECK(field != nullptr && field->is_repeated()) << list;
+  std::string json;
+  AppendMessage(message, json);
+  CHECK_NE(json, "{}");
+  json.back() = ',';
+  absl::StrAppend(&json, "\"", list, "\":");
+  AppendAll(other, *field, json, nullptr);
+  return EscapeText(json + "}");
+}
+
 void WriteJsonLine(const Message& message, absl::Span<const std::string> last_list,
                    std::ostream& out) {
   std::string rest;

@@ -16,8 +16,14 @@ namespace blixard::rpc {
 // 64-bit numbers, which are numbers here: exact up to 2^53 - 1.
 std::string ToJson(const google::protobuf::Message& message);
 
-// Writes the same and a newline, without holding the text of long lists in memory. `last_list` has
-// the serialized elements of the last field, which must be an empty list of messages.
+// The object of `message`, which must print at least one key, followed by the repeated field `list`
+// of `other`.
+std::string ToJsonWithList(const google::protobuf::Message& message, const std::string& list,
+                           const google::protobuf::Message& other);
+
+// Writes the text of ToJson and a newline, without holding the text of long lists in memory.
+// `last_list` has the serialized elements of the last field, which must be an empty list of
+// messages.
 void WriteJsonLine(const google::protobuf::Message& message,
                    absl::Span<const std::string> last_list, std::ostream& out);
 

@@ -1,13 +1,14 @@
 #include "rpc/cli/listings.h"
 
 #include <algorithm>
+#include <iostream>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/group_rules.h"
+#include "rpc/cli/json.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/patching.h"
-#include "rpc/client/level_error.h"
 
 namespace blixard::rpc {
 
@@ -55,15 +56,21 @@ absl::StatusOr<v1::ListTenantsResponse> ListAllTenants(const CommandContext& con
   });
 }
 
-absl::StatusOr<v1::ListPoliciesResponse> ListShownPolicies(const CommandContext& context,
-                                                           v1::Consistency consistency) {
-  if (context.output != "text") return v1::ListPoliciesResponse();
+absl::StatusOr<ShownPolicies> ListShownPolicies(const CommandContext& context,
+                                                v1::Consistency consistency) {
   v1::ListPoliciesRequest request;
   request.set_consistency(consistency);
   auto all = OperationCalls{context}.List(request);
-  if (IsUnknownMethod(all.status()) || IsLevelTooLow(all.status()))
-    return v1::ListPoliciesResponse();
-  return all;
+  if (absl::IsPermissionDenied(all.status())) return ShownPolicies();
+  if (!all.ok()) return all.status();
+  return ShownPolicies{.listed = *std::move(all), .is_readable = true};
+}
+
+void PrintJsonWithPolicies(const google::protobuf::Message& response, const ShownPolicies& policies,
+                           const std::string& field) {
+  std::cout << (policies.is_readable ? ToJsonWithList(response, field, policies.listed)
+                                     : ToJson(response))
+            << "\n";
 }
 
 }  // namespace blixard::rpc

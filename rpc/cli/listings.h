@@ -26,10 +26,18 @@ absl::StatusOr<v1::ListPoolsResponse> ListAllPools(const CommandContext& context
 absl::StatusOr<v1::ListTenantsResponse> ListAllTenants(const CommandContext& context,
                                                        v1::Consistency consistency = {});
 
-// The budgets and tenant limits that text output adds to groups and tenants. Empty for other
-// formats, and if the caller may not read them or the cluster has none yet.
-absl::StatusOr<v1::ListPoliciesResponse> ListShownPolicies(const CommandContext& context,
-                                                           v1::Consistency consistency);
+// The budgets and tenant limits that are shown with groups and tenants.
+struct ShownPolicies {
+  v1::ListPoliciesResponse listed{};
+  bool is_readable = false;  // a tenant may not list them
+};
+absl::StatusOr<ShownPolicies> ListShownPolicies(const CommandContext& context,
+                                                v1::Consistency consistency);
+
+// Prints `response` with one more key, the list `field` of the policies. Omits that key if they are
+// not readable, since an empty list would say that none is set.
+void PrintJsonWithPolicies(const google::protobuf::Message& response, const ShownPolicies& policies,
+                           const std::string& field);
 
 }  // namespace blixard::rpc
 

@@ -112,7 +112,6 @@ void AddNodeCommand(CLI::App& app, CommandContext& context) {
       "  blixardctl node register gpu-1 --vcpu 96 --memory-gib 768 --label zone=north \\\n"
       "    --numa-cells 2 --gpu A100:8");
   AddNodeSet(*node, context);
-  AddNodeUpdate(*node, context);
   add("cordon", "Mark a node as unschedulable; its VMs stay", Cordon)
       ->footer("Example:\n  blixardctl node cordon rack1-a");
   add("uncordon", "Mark a node as schedulable", Uncordon)

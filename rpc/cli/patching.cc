@@ -6,7 +6,6 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "rpc/cli/ask.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/client/operations_client.h"
 
@@ -59,18 +58,6 @@ absl::Status NothingToChangeError() {
   return absl::InvalidArgumentError("nothing to change; see --help for the flags");
 }
 
-bool IsUnknownMethod(const absl::Status& status) {
-  return absl::IsUnimplemented(status) || absl::IsPermissionDenied(status);
-}
-
-absl::StatusOr<bool> SupportsPatches(const CommandContext& context) {
-  constexpr uint32_t kPatchLevel = 3;
-  const auto response = context.Ask(v1::GetFeatureLevelRequest());
-  if (IsUnknownMethod(response.status())) return false;
-  if (!response.ok()) return response.status();
-  return response->feature_level() >= kPatchLevel;
-}
-
 absl::Status RetryOnConflict(const CommandContext& context,
                              const std::function<absl::Status()>& attempt) {
   if (context.precondition.ByteSizeLong() > 0) return attempt();
@@ -97,26 +84,10 @@ absl::StatusOr<v1::Vm> FindPlacedSince(PlacementClient& client, const v1::GetVmR
   return absl::AbortedError("the VM was replaced");
 }
 
-void ReportRemovedLabels(const LabelMap& before, const LabelMap& after, v1::UpdateReport* report) {
-  LabelMap removed = before;
-  for (const auto& label : after) removed.erase(label.first);
-  for (const std::string& label : FormatLabels(removed)) report->add_removed("label " + label);
-}
-
 absl::Status PrintUpdated(const CommandContext& context, absl::Status sent,
                           const std::string& subject) {
   if (sent.ok()) PrintLine(context.json() ? "{}" : subject + " updated");
   return sent;
-}
-
-absl::Status PrintUpdate(const CommandContext& context, const std::string& summary,
-                         const v1::UpdateReport& report, absl::string_view object) {
-  return PrintResponse<v1::UpdateReport>(context, report, [&](const v1::UpdateReport&) {
-    PrintLine(summary);
-    if (report.removed().empty()) return;
-    for (const std::string& removed : report.removed()) PrintLine("removed " + removed);
-    PrintLine(absl::StrCat("to change only what you name, use blixardctl ", object, " set"));
-  });
 }
 
 }  // namespace blixard::rpc

@@ -9,10 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
 #include "rpc/cli/command_context.h"
-#include "rpc/cli/label_words.h"
-#include "rpc/proto/output.pb.h"
 #include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
@@ -31,13 +28,6 @@ void RemoveDefaultsFromHelp(CLI::App& command);
 // The usage error of a `set` command that names no change.
 absl::Status NothingToChangeError();
 
-// Whether `status` may come from a server that predates the method. With access control, such a
-// server denies the call.
-bool IsUnknownMethod(const absl::Status& status);
-
-// Whether feature level 3 is active. Below it there are no patches or version preconditions.
-absl::StatusOr<bool> SupportsPatches(const CommandContext& context);
-
 // Repeats a read-modify-write, with random pauses, while it loses to a concurrent write (kAborted).
 // Gives up after the command's timeout, or at once if the context has a precondition.
 absl::Status RetryOnConflict(const CommandContext& context,
@@ -47,17 +37,9 @@ absl::Status RetryOnConflict(const CommandContext& context,
 absl::StatusOr<v1::Vm> FindPlacedSince(PlacementClient& client, const v1::GetVmRequest& vm,
                                        uint64_t operation);
 
-// Adds the labels of `before` whose keys `after` lacks to report->removed.
-void ReportRemovedLabels(const LabelMap& before, const LabelMap& after, v1::UpdateReport* report);
-
 // Returns `sent`. After a success, prints "<subject> updated", or the empty response as JSON.
 absl::Status PrintUpdated(const CommandContext& context, absl::Status sent,
                           const std::string& subject);
-
-// Prints the result of a replacing command: `summary`, what it removed, and that
-// `blixardctl <object> set` would have kept that.
-absl::Status PrintUpdate(const CommandContext& context, const std::string& summary,
-                         const v1::UpdateReport& report, absl::string_view object);
 
 }  // namespace blixard::rpc
 

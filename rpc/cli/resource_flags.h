@@ -29,7 +29,7 @@ struct ResourceFlags {
   void AddTo(CLI::App& command, Asked asked = Asked::kAlways);
 
   bool any() const { return vcpu || memory_gib || disk_gib; }
-  // For the commands in which 0 has always meant "not given".
+  // For vm explain, in which 0 means "not given".
   ResourceFlags WithoutZeros() const;
 
   // An omitted flag counts as 0.

@@ -179,18 +179,4 @@ void DropOwnerLabel(LabelMap& labels) {
         absl::StrCat("dropped the label ", scheduler::kOwnerLabel, ", which only apply sets"));
 }
 
-absl::Status KeepOwnerLabel(const LabelMap& before, LabelMap& after) {
-  const std::string key = scheduler::kOwnerLabel;
-  if (after.contains(key) && (!before.contains(key) || before.at(key) != after.at(key))) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "--label: ", key, " is read-only; change it with blixardctl apply --take-over"));
-  }
-  if (before.contains(key) && after.insert({key, before.at(key)}).second) {
-    PrintWarning(absl::StrCat("the manifest ", before.at(key),
-                              " still manages and can prune it; end that with set --remove-label ",
-                              key));
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace blixard::rpc

@@ -35,7 +35,7 @@ struct TraitFlags {
   absl::Status FillIn(const v1::Resources& capacity, v1::NodeTraits* traits) const;
 };
 
-// The node attributes of feature levels 3 and 5. `node update` predates them and leaves them alone.
+// What a host keeps for itself or for tenants, and the details of its hardware.
 struct HostFlags {
   ResourceFlags reserved = {.is_reservation = true};
   bool disk_unknown = false;
@@ -88,10 +88,6 @@ struct NeedFlags {
 
 // For the labels of a new node or VM. A copy of another's would let its manifest prune this one.
 void DropOwnerLabel(LabelMap& labels);
-
-// Carries the owner over into labels that replace `before`, with a warning. kInvalidArgument if
-// they name another: the cluster would take that write for a takeover by apply of 0.3.0.
-absl::Status KeepOwnerLabel(const LabelMap& before, LabelMap& after);
 
 }  // namespace blixard::rpc
 

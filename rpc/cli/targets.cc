@@ -180,14 +180,6 @@ class TargetRunner {
       request.set_consistency(v1::CONSISTENCY_STALE);
     const absl::Status valid = AddExpressions(selectors_, request.mutable_labels());
     if (!valid.ok()) return OfFlag("--selector", valid);
-    // The first release, which has no tenants either, ignores the selector and lists everything.
-    v1::ListTenantsRequest probe;
-    probe.set_consistency(v1::CONSISTENCY_STALE);
-    probe.set_page_size(1);
-    const absl::Status known = context_.Ask(probe).status();
-    if (absl::IsUnimplemented(known))
-      return absl::UnimplementedError("the replica cannot select by label");
-    if (!known.ok() && !absl::IsPermissionDenied(known)) return known;
     return AskForAll(context_, request);
   }
 

@@ -23,7 +23,7 @@ std::string PathOf(const ChosenCommand& chosen) {
 // A word that `chosen` does not know, which CLI11 hides behind whatever is missing; empty: none.
 std::string DescribeUnknownWord(const CLI::App& app, const ChosenCommand& chosen) {
   const std::vector<std::string> unknown = app.remaining(/*recurse=*/true);
-  const std::vector<const CLI::App*> commands = VisibleSubcommands(*chosen.command);
+  const std::vector<const CLI::App*> commands = SubcommandsOf(*chosen.command);
   // The flags after an unknown command are unknown only because of it.
   const bool lacks_command =
       !unknown.empty() && !commands.empty() && !absl::StartsWith(unknown.front(), "-");

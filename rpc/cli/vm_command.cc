@@ -1,4 +1,4 @@
-// blixardctl vm: create, place, adopt, update, delete, get, list, explain, count.
+// blixardctl vm: create, place, adopt, set, delete, get, list, explain, count.
 #include <memory>
 
 #include "absl/status/status.h"
@@ -114,7 +114,6 @@ void AddVmCommand(CLI::App& app, CommandContext& context) {
       "  blixardctl vm adopt shop/web-3 --node rack1-a --id 17");
 
   AddVmSet(*vm, context);
-  AddVmUpdate(*vm, context);
   AddVmLifecycle(*vm, context);
 
   CLI::App* const explain =

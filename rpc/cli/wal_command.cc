@@ -148,8 +148,8 @@ v1::MembershipRecovery Describe(const std::string& directory,
   described.add_warnings(
       "For a blixardd cluster, keep agents, clients and the fence command away, start this "
       "replica, and finish with blixardctl backup save and backup restore --hold. Otherwise agents "
-      "undo the lost writes, and below feature level 7 a new VM can get the ID and the disks of a "
-      "lost one.");
+      "undo the lost writes, and on data that is not upgraded yet, a new VM can get the ID and the "
+      "disks of a lost one.");
   return described;
 }
 

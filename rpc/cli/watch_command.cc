@@ -106,21 +106,19 @@ std::string DescribeOperationEvent(const v1::Change& change) {
   return NameOperation(operation) + " changed; now " + DescribeProgress(operation);
 }
 
-// Version 0.2.0 sends no state with a status event.
 std::string DescribeEvent(const v1::Change& change) {
   if (change.kind() == v1::Change::OPERATION) return DescribeOperationEvent(change);
   if (change.kind() == v1::Change::NODE_STATUS) {
     if (change.node_name().empty()) return "cluster status changed";
     v1::Node node;
     *node.mutable_status() = change.node_status();
-    return fmt::format("node {} changed status{}", change.node_name(),
-                       change.has_node_status() ? "; now " + DescribeState(node) : "");
+    return fmt::format("node {} changed status; now {}", change.node_name(), DescribeState(node));
   }
   if (change.kind() != v1::Change::VM_STATUS) return DescribeChange(change);
   v1::Vm vm;
   *vm.mutable_status() = change.vm_status();
-  return fmt::format("VM {} changed status{}", VmName(change.tenant(), change.vm_name()),
-                     change.has_vm_status() ? "; now " + DescribeState(vm) : "");
+  return fmt::format("VM {} changed status; now {}", VmName(change.tenant(), change.vm_name()),
+                     DescribeState(vm));
 }
 
 // Reads the current position from a VM listing, which a tenant may also request.

@@ -22,15 +22,15 @@ expect 1 'node "zz" not found' ctl node cordon zz
 expect 1 'group "zz" not found' ctl group remove zz
 
 # Quotas.
-expect 0 set ctl tenant quota blue --vcpu 3 --resource ports=1
+expect 0 updated ctl tenant set blue --vcpu 3 --resource ports=1
 expect 1 'cannot create VM "q": vCPU quota of tenant "blue" exceeded: requested 2, used 1.5, limit 3' \
   ctl vm create q --tenant blue --vcpu 2 --memory-gib 1
 expect 1 'ports quota of tenant "blue" exceeded: requested 2, used 0, limit 1' \
   ctl vm create q --tenant blue "${small[@]}" --resource ports=2
-expect 0 set ctl tenant quota default --vms 2 --memory-gib 4
+expect 0 updated ctl tenant set default --vms 2 --memory-gib 4
 expect 1 'VM quota of tenant "default" exceeded: requested 1, used 2, limit 2' ctl vm create q "${small[@]}"
 expect 1 'cannot grow VM "b": memory quota of tenant "default" exceeded: requested 2.5 GiB, used 2 GiB, limit 4 GiB' \
-  ctl vm update b --memory-gib 3.5
+  ctl vm set b --memory-gib 3.5
 
 # Adoption.
 adopt() { ctl vm adopt g "${small[@]}" --node "$@"; }
@@ -41,9 +41,8 @@ expect 1 'it needs the resource "ports" and node "plain" has none' adopt plain -
 
 # Node updates cannot take away what a VM uses.
 expect 0 placed adopt rich --numa-cells 1 --gpus 1 --resource ports=1
-expect 1 'cannot change the NUMA cell count of node "rich"' \
-  ctl node update rich --numa-cells 4 --gpu T4:1 --resource ports=4
-expect 1 'cannot remove the resource "ports" of node "rich"' ctl node update rich --numa-cells 2 --gpu T4:1
-expect 1 'cannot remove or replace GPU 0 (T4)' ctl node update rich --numa-cells 2 --resource ports=4
-expect 0 updated ctl node update rich --vcpu 16
+expect 1 'cannot change the NUMA cell count of node "rich"' ctl node set rich --numa-cells 4
+expect 1 'cannot remove the resource "ports" of node "rich"' ctl node set rich --remove-resource ports
+expect 1 'GPU 0 is in use and would be removed' ctl node set rich --remove-gpu T4
+expect 0 updated ctl node set rich --vcpu 16
 exit "$((failures > 0))"

@@ -53,21 +53,21 @@ expect 1 'not found' ctl operation get 9999
 expect 2 'positive integer' ctl operation confirm 0
 
 # Drain, and what blocks it.
-expect 0 pinned ctl vm pin web
+expect 0 updated ctl vm set web --pinned
 expect 1 pinned ctl vm migrate web
 expect 1 'VM web' ctl node drain a --dry-run
 expect 1 pinned ctl cluster capacity
-expect 0 unpinned ctl vm unpin web
+expect 0 updated ctl vm set web --pinned=false
 expect 0 'any one rack (2 checked)' ctl cluster capacity --lose rack
 expect 1 'no node has the label' ctl cluster capacity --lose zone
-expect 0 set ctl group budget db --max-unavailable 0
-expect 0 '"max_unavailable":0' ctl group budget --output json
+expect 0 updated ctl group set db --max-unavailable 0
+expect 0 '"max_unavailable":0' ctl group list --output json
 id=$(start node drain a --no-wait)
 expect 1 'awaits confirmation' ctl node drain a
 expect 1 budget ctl node drain a --auto-confirm
 expect 0 'VM db-1' ctl operation list
 expect 1 'not a reservation' ctl reservation cancel "$id"
-expect 0 removed ctl group budget db --remove
+expect 0 updated ctl group set db --remove-max-unavailable
 expect 0 'succeeded, 2 of 2' ctl operation wait "$id" --auto-confirm
 expect 0 '"vms":[]' ctl vm list --node a --output json
 expect 0 a ctl node uncordon a
@@ -97,15 +97,15 @@ expect 0 deleted ctl vm delete app
 reservation=$(start reservation create launch --tenant blue --count 2 --seconds 3600 "${whole[@]}")
 expect 0 'reserve blue/launch' ctl reservation list
 expect 0 placed ctl vm create mine --tenant blue "${whole[@]}"
-expect 2 --all ctl vm place g1 g2 --wait "${whole[@]}"
-gang=$(start vm place g1 g2 --all --wait --preemptible "${whole[@]}")
+expect 2 --all ctl vm place g1 g2 --queue "${whole[@]}"
+gang=$(start vm place g1 g2 --all --queue --preemptible "${whole[@]}")
 expect 0 g2 ctl vm pending
 expect 0 pending ctl vm get g1
 expect 0 cancelled ctl reservation cancel "$reservation"
 expect 0 succeeded ctl operation wait "$gang"
-expect 0 updated ctl vm options g1 --preemptible=false
-expect 0 set ctl tenant limits red --max-priority 5
-expect 0 '"max_priority":5' ctl tenant limits red --output json
+expect 0 updated ctl vm set g1 --preemptible=false
+expect 0 updated ctl tenant set red --max-priority 5
+expect 0 '"max_priority":5' ctl tenant get red --output json
 urgent=(vm create urgent --tenant red "${whole[@]}")
 expect 1 priority ctl "${urgent[@]}" --priority 6 --preempt
 expect 1 fit ctl "${urgent[@]}" --priority 5

@@ -50,10 +50,10 @@ for id in 1 2 3; do await ':[1-9]' incarnation "$id"; done
 must cluster settings --lease-seconds 4 --mass-failure-percent 100
 
 # The filter and the score.
-must node update host-2 --label power=solar
+must node set host-2 --label power=solar
 create web || fail "web has no node"
 await 'rejected by filter "licence"' create db --tenant acme
-for id in 2 3; do must node update "host-$id" --label licence=acme; done
+for id in 2 3; do must node set "host-$id" --label licence=acme; done
 create db --tenant acme || fail "db has no node"
 await '^2:db 2:web$' guests
 

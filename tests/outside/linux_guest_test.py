@@ -212,7 +212,7 @@ class Scenario:
         expect(json.loads(self.ctl("vm get job --output=json"))["vm"]["status"]["desired"] == "VM_STATE_STOPPED",
                "the job will restart")
         say("terminating its process instead")
-        self.ctl("vm options web --restart-policy=on-failure")
+        self.ctl("vm set web --restart-policy=on-failure")
         self.ctl("vm start web --await")
         os.kill(self.first.guest_pids()["blixard-1"], signal.SIGTERM)
         wait_for("the restart", lambda: "failures" in self.ctl("vm get web"), 60)

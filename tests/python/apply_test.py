@@ -46,7 +46,7 @@ class ApplyCase(ClusterTest):
         return details
 
     def create_with_owner(self, owner: str, **fields: Any) -> None:
-        """As older clients do, which send the label."""
+        """As a generated client does, which sends the label."""
         request = blixard.v1.CreateVmRequest(resources=SMALL, labels={OWNER: owner}, **fields)
         self.call(self.addresses[0], "Placement/CreateVm", request, blixard.v1.CreateVmResponse)
 
@@ -81,7 +81,7 @@ class OwnershipTest(ApplyCase):
     def test_owner_survives_label_changes(self) -> None:
         self.apply(manifest(vm("placed"), vm("pending", vcpu=99, wait=True)))
         for name in ("placed", "pending"):
-            self.ctl(f"vm update {name} --label x=y")
+            self.ctl(f"vm set {name} --label x=y")
             self.client.update_vm(name=name, labels={"labels": {"z": "1"}})
         self.client.update_node(name="a", traits={"labels": {"x": "y"}})
         self.client.patch_node(name="b", replace_traits={})
@@ -103,7 +103,7 @@ class OwnershipTest(ApplyCase):
                                    settings={"mac_prefix": 0x0a1b, "failover_reserve_percent": 5},
                                    groups=[group | {"max_unavailable": 1}]))
         for changes, counts in ((False, "0 updated, 4 unchanged"), (True, "4 updated")):
-            self.apply(json.dumps(full | {"name": None}))  # records no author, like an older version
+            self.apply(json.dumps(full | {"name": None}))  # records no author
             self.ctl("diff -f -", stdin=json.dumps(full | {"name": "default"}))
             self.assertFalse(self.client.get_vm(name="v").status.pinned_by)
             if changes:
@@ -116,18 +116,15 @@ class OwnershipTest(ApplyCase):
                                 "kept mac_prefix", "4 updated")
             self.assertNotRegex(lifted, "kept (pinned|max_unavailable|failover)")
 
-    def test_replacing_commands_neither_change_the_owner_nor_report_its_removal(self) -> None:
-        self.apply(manifest(vm("v")))
-        for command, owner in (("vm update v", "app"), ("node update a", "site")):
-            self.ctl(f"{command} --label {OWNER}=other", "read-only", code=2)
-            self.assertNotIn(f"removed label {OWNER}", self.ctl(f"{command} --label x=y", f"{owner} still manages"))
-            self.ctl(f"{command} --label {OWNER}={owner}", "removed label x=y")
+    def test_only_the_field_manifest_of_a_patch_changes_the_owner(self) -> None:
+        self.create_with_owner("app", name="v")
+        self.assertRaisesRegex(blixard.errors.RpcError, "read-only", self.client.patch_vm, name="v",
+                               remove_all_labels=True, labels={OWNER: "other"})
+        self.assertRaisesRegex(blixard.errors.RpcError, "read-only", self.client.patch_node, name="a",
+                               replace_traits={"labels": {OWNER: "other"}})
         self.assertEqual(self.owners(), {"v": "app"})
-        older_update: dict[str, Any] = {"name": "a", "if_version": self.client.get_node(name="a").version,
-                                        "replace_traits": {"labels": {OWNER: "other"}}}
-        self.assertRaisesRegex(blixard.errors.RpcError, "read-only", self.client.patch_node, **older_update)
-        self.client.patch_node(**older_update, disk_unknown=False)  # as an older apply
-        self.assertEqual(self.client.get_node(name="a").manifest, "other")
+        self.client.patch_vm(name="v", manifest="other")
+        self.assertEqual(self.owners(), {"v": "other"})
 
     def test_vm_that_an_older_apply_put_in_the_tenant_null_is_not_replaced(self) -> None:
         self.create_with_owner("app", name="db", tenant="null")
@@ -146,16 +143,6 @@ class OwnershipTest(ApplyCase):
         run(f"context add shop --endpoints {self.addresses[0]} --tenant shop")
         self.apply(run("--context shop export --tenant default"), "contradicts", flags="--tenant shop", code=2)
 
-    def test_requests_of_an_older_apply_own_and_take_over_within_a_scope(self) -> None:
-        def take_over(owner: str) -> None:
-            self.client.patch_vm(name="v", if_version=self.client.get_vm(name="v").version, remove_all_labels=True,
-                                 labels={OWNER: owner})
-        self.create_with_owner("old", name="v")
-        self.assertEqual(self.owners(), {"v": "old"})
-        take_over("app")
-        self.assertRaisesRegex(blixard.errors.RpcError, "read-only", take_over, "shop/app")
-        self.assertEqual(self.owners(), {"v": "app"})
-
     def test_takeover_needs_a_flag_across_scopes_and_for_objects_without_an_owner(self) -> None:
         self.client.create_vm(name="manual", resources=SMALL)
         self.apply(manifest(vm("manual")), "no manifest owns", flags="--prune")
@@ -171,8 +158,8 @@ class OwnershipTest(ApplyCase):
         self.assertEqual(self.client.get_node(name="a").manifest, "all")
 
     def test_only_its_author_removes_a_safeguard_of_a_vm(self) -> None:
-        for key, command in (("pinned", "vm pin"), ("protected", "vm options --protected"),
-                             ("keep_disks", "vm options --keep-disks")):
+        for key, command in (("pinned", "vm set --pinned"), ("protected", "vm set --protected"),
+                             ("keep_disks", "vm set --keep-disks")):
             for name, more in ((key, {}), (f"{key}-pending", {"vcpu": 99, "wait": True})):
                 bare = vm(name, template="t", **more)
                 for _ in ("at the creation", "by an update"):
@@ -213,7 +200,7 @@ class OwnershipTest(ApplyCase):
         self.assertNotIn("kept", self.apply(bare, "2 updated"))
         self.apply(full, "2 updated")
         self.client.update_settings(settings={"mac_prefix": 0x0a1b, "failover_reserve_percent": 6})
-        self.ctl("group budget g --max-unavailable 2")
+        self.ctl("group set g --max-unavailable 2")
         self.apply(bare, "kept mac_prefix", "kept failover_reserve_percent", "kept max_unavailable", "0 updated")
 
     def test_manifest_named_default_prunes_with_a_warning(self) -> None:
@@ -318,7 +305,7 @@ class ConcurrencyTest(ApplyCase):
 
     def test_preempted_vm_is_pruned_after_it_was_placed_again(self) -> None:
         self.apply(manifest(vm("victim", vcpu=16, require="zone=north", preemptible=True)))
-        self.ctl("vm create urgent --vcpu 16 --memory 1 --require zone=north --priority 9 --preempt --wait")
+        self.ctl("vm create urgent --vcpu 16 --memory 1 --require zone=north --priority 9 --preempt --queue")
         eventually(lambda: list(self.client.list_steps()))
         self.client.confirm_step(name="victim")
         eventually(lambda: "urgent" in self.owners())

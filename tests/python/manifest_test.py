@@ -265,7 +265,7 @@ class TenantManifestTest(ClusterTest):
         self.assertNotIn("foreign", self.ctl(f"export {flags}", "name: v"))
         self.ctl(f"apply -f - {flags}", "contradicts", code=2, stdin=vms("x", rest="tenant: other"))
         operator = f"--tls-ca {self.ca} --tls-cert {self.files}/client.pem --tls-key {self.files}/client.key"
-        self.ctl(f"{operator} group budget shop/g --max-unavailable 1")
+        self.ctl(f"{operator} group set shop/g --max-unavailable 1")
         exported = self.ctl(f"{operator} export --tenant shop", "max_unavailable: 1")
         self.ctl(f"diff -f - {flags}", "may not read", stdin=exported)
 

@@ -1,7 +1,8 @@
 """Pools, CPU features, eviction strategies and cell resources, through blixardctl and the Python client."""
+import json
+
 from blixard import errors, v1
 from cluster import LARGE, SMALL, ClusterTest, eventually
-from fake_replica import Script, fake_replica
 
 
 class PoolsTest(ClusterTest):
@@ -47,13 +48,14 @@ class PoolsTest(ClusterTest):
         self.start(1)
         for node, features in ("a", "aes,avx2"), ("b", "aes"):
             self.client.register_node(name=node, capacity=LARGE)
-            self.ctl(f"node cpu-features {node} --set {features}")
+            self.ctl(f"node set {node} --cpu-features {features}")
         self.ctl("vm create v --vcpu 1 --memory-gib 1 --node a")
         self.client.set_cpu_features(vm="v", features=["avx2"])
-        self.ctl("vm cpu-features v --output json", '["avx2"]')
+        self.assertEqual(json.loads(self.ctl("vm get v -o json"))["vm"]["status"]["cpu_features"], ["avx2"])
+        self.assertEqual(json.loads(self.ctl("node get a -o json"))["node"]["status"]["cpu_features"], ["aes", "avx2"])
         self.ctl("node drain a --dry-run", "avx2", "--eviction restart", code=1)
         self.ctl("node drain a --dry-run --fallback restart", "stop v on a", "start v on b")
-        self.ctl("vm options v --eviction stop")
+        self.ctl("vm set v --eviction stop")
         self.ctl("node drain a --auto-confirm", "1 stopped until the uncordon")
         self.assertTrue(self.client.get_vm(name="v").status.stopped_by_drain)
         self.ctl("node uncordon a")
@@ -103,17 +105,3 @@ class PoolsTest(ClusterTest):
         self.assertEqual(retry_seconds("debian", pools=claim), 0)
         self.client.delete_vm(name="old")
         self.assertEqual(retry_seconds("debian", pools=claim), 90)
-
-    def test_fields_that_an_older_replica_would_ignore_are_not_sent(self):
-        script = Script(v1.CreateVmResponse())
-        self.addresses = [self.enterContext(fake_replica(
-            CreateVm=script, GetFeatureLevel=Script(v1.GetFeatureLevelResponse(feature_level=4))))]
-        for command in ("vm create v --vcpu 1 --memory-gib 1 --local-disks", "node drain a --fallback stop",
-                        "cluster settings --mac-prefix 0a:1b"):
-            self.ctl(command, "feature level 5", code=1)
-        self.assertRaisesRegex(errors.LevelTooLowError, "level 5", self.connect().update_settings,
-                               settings={"mac_prefix": 0})
-        self.assertRaisesRegex(errors.LevelTooLowError, "level 5", self.connect().migrate_vm, disks_moved=True)
-        with self.assertRaisesRegex(errors.LevelTooLowError, "feature level 5"):
-            self.connect().create_vm(name="v", resources=SMALL, needs={"pools": [{"name": "p"}]})
-        self.assertEqual(script.requests, [])

@@ -147,9 +147,9 @@ class PreconditionsTest(ClusterTest):
     def test_a_deletion_spares_a_vm_that_changed_during_the_prompt(self) -> None:
         with self.prompt("vm delete x --keep-disks", 1):
             self.replace("x")
-        self.ctl("vm options x --keep-disks")
+        self.ctl("vm set x --keep-disks")
         with self.prompt("vm delete x", 1):
-            self.ctl("vm options x --keep-disks=false")
+            self.ctl("vm set x --keep-disks=false")
         for command in ("vm delete -l app=web", "vm delete x y z"):
             self.create("y")
             self.create("z")
@@ -161,7 +161,7 @@ class PreconditionsTest(ClusterTest):
                 self.ctl("vm stop y")  # its state is no part of the precondition
 
     def test_pending_vms_are_told_apart_and_deleted_before_they_get_room(self) -> None:
-        queue = "vm create p --vcpu 64 --memory 1 --wait"
+        queue = "vm create p --vcpu 64 --memory 1 --queue"
         self.ctl(queue)
         with self.prompt("vm delete p", 1):
             self.ctl("vm delete p")
@@ -207,7 +207,7 @@ class PreconditionsTest(ClusterTest):
         self.ctl("vm delete x --if-id ''", code=2)
         self.ctl("node drain x --if-id 9", "replaced", code=1)
         self.ctl("cluster settings --max-pending 1 --if-version 9", "changed", code=1)
-        self.ctl("vm options -l app=web --priority 1 --keep-disks")  # two writes after one read
+        self.ctl("vm set -l app=web --priority 1 --keep-disks")  # two writes after one read
         new = self.read("vm")
         self.ctl(f"vm delete x --if-id {new.id} --if-version {new.version}")
 
@@ -263,8 +263,8 @@ class VersionsTest(ClusterTest):
         self.start(1)
         self.client.register_node(name="x", capacity=LARGE)
         self.ctl("vm create blue/db --vcpu 1 --memory 1 --protected")
-        self.ctl("vm update blue/db --label app=db")
-        self.ctl("vm options blue/db --priority -1")
+        self.ctl("vm set blue/db --label app=db")
+        self.ctl("vm set blue/db --priority -1")
         self.assertRaises(errors.ProtectedError, self.client.delete_vm, name="db", tenant="blue")
         self.ctl("vm delete blue/db --keep-disks", "vm set blue/db --protected=false", code=1)
         self.assertFalse(self.client.get_vm(name="db", tenant="blue").status.guest_options.keep_disks)

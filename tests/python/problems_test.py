@@ -51,7 +51,6 @@ class ProblemsTest(ClusterTest):
             self.assertEqual(join(2), 0)
             return v1.Problem.CONTESTED_NODE in [each.kind for each in self.client.list_problems().problems]
 
-        eventually(lambda: self.client.get_feature_level() >= 6)
         self.ctl("cluster settings --lease-seconds 16")
         self.client.create_vm(name="v", resources=SMALL, node="a")
         heartbeat = v1.HeartbeatRequest(node="a", incarnation=join(1))
@@ -69,7 +68,6 @@ class ProblemsTest(ClusterTest):
                                          hardware_ids=[card], checks_owner=True)
             self.call(self.addresses[0], "Nodes/JoinNode", request, v1.JoinNodeResponse)
 
-        eventually(lambda: self.client.get_feature_level() >= 6)
         self.client.create_vm(name="v", resources=SMALL, node="a")
         join(1)
         with self.assertRaisesRegex(grpc.RpcError, "network cards"):
@@ -84,7 +82,6 @@ class ProblemsTest(ClusterTest):
         self.expect_none()
 
     def test_preemption_does_not_make_a_node_overfull(self):
-        eventually(lambda: self.client.get_feature_level() >= 6)
         self.ctl("vm create job --vcpu 4 --memory 4 --require zone=x --priority=-1 --preemptible")
         self.ctl("vm create db --vcpu 4 --memory 4 --require zone=x --preempt")
         self.ctl("vm get job", "stopping")
@@ -108,7 +105,6 @@ class ProblemsTest(ClusterTest):
         self.expect("VIOLATED_GROUP", "g: 2 members in x, where 1 may be")
 
     def test_required_constraints(self):
-        eventually(lambda: self.client.get_feature_level() >= 5)
         self.client.set_pool(name="net", selector={"expressions": [{"key": "zone", "values": ["y"]}]})
         self.ctl("vm create blue/v --vcpu 1 --memory 1 --require zone=x --prefer rack=1")
         self.ctl("vm create w --vcpu 1 --memory 1 --pool net")
@@ -121,7 +117,6 @@ class ProblemsTest(ClusterTest):
         self.expect("MISPLACED_VM", "w: node b does not reach its pool net")
 
     def test_command_warns_only_of_the_vms_that_it_misplaces(self):
-        eventually(lambda: self.client.get_feature_level() >= 5)
         self.ctl("pool set net")
         for name in "uvw":
             self.ctl(f"vm create {name} --vcpu 0.1 --memory 0.125 --node a --require zone=x")
@@ -129,7 +124,7 @@ class ProblemsTest(ClusterTest):
         manifest = "vms: [{name: w, vcpu: 0.1, memory: 0.125, require: zone=y}]"
         for command, vm in (("pool set net --nodes zone=z", "p"), ("vm migrate u --to b --already-done", "u"),
                             ("vm adopt old --vcpu 1 --memory 1 --node b --require zone=x", "old"),
-                            ("apply -f -", "w"), ("node update a --label zone=z", "v")):
+                            ("apply -f -", "w"), ("node set a --label zone=z", "v")):
             self.assertEqual(re.findall(r"warning: VM (\w+): node", self.ctl(command, stdin=manifest)), [vm], command)
 
     def test_warning_does_not_come_from_a_reused_list(self):
@@ -139,7 +134,6 @@ class ProblemsTest(ClusterTest):
         self.ctl("vm set v0-0 v0-1 --require zone=z", "warning: VM v0-0", "warning: VM v0-1")
 
     def test_paused_fencing_of_a_node(self):
-        eventually(lambda: self.client.get_feature_level() >= 5)
         self.client.pause_fencing(node="a")
         self.expect("NODE_FENCING_PAUSED", "\n  a\n")
         self.assertRegex(self.ctl("node get a"), "fencing: +paused")

@@ -11,8 +11,8 @@ from fake_replica import relay
 
 from blixard import v1
 
-REPLACED = {"vm": ["update", "options", "pin", "unpin", "set-template", "cpu-features"],
-            "node": ["update", "cpu-features"], "tenant": ["quota", "limits"], "group": ["budget"]}
+GUESSES = {"vm": ["update", "options", "pin", "unpin", "set-template", "cpu-features"],
+           "node": ["update", "cpu-features"], "tenant": ["quota", "limits"], "group": ["budget"]}
 
 
 class SetTest(ClusterTest):
@@ -126,7 +126,7 @@ class SetTest(ClusterTest):
             self.ctl("vm set p --vcpu 1 --priority 2")
         self.assertEqual(self.vm("p").status.options.priority, 2)
         self.ctl("vm delete x")
-        self.ctl("vm create x --vcpu 64 --memory 1 --wait --wait-seconds 900", "pending")
+        self.ctl("vm create x --vcpu 64 --memory 1 --queue --queue-seconds 900", "pending")
         with self.after("PatchVm", self.replace):
             self.ctl("vm set x --label a=b --priority 2", "was replaced", code=1)
         self.assertEqual(self.vm().status.options.priority, 0)
@@ -160,23 +160,45 @@ class SetTest(ClusterTest):
         self.assertIn("1 VM is pending", note("--tenant=t", "--output=json"))
         self.assertEqual(note("--tenant=u"), "")
 
-    def test_errors_name_the_queue_flag_that_was_typed(self) -> None:
-        for flag in "--queue", "--wait":
-            for flags, error in ((f"{flag}-seconds 3", f"{flag}-seconds requires {flag}\n"),
-                                 (f"{flag} {flag}-seconds x", f"{flag}-seconds: want"), (flag, f"VMs with {flag},")):
-                self.ctl(f"vm place p q --vcpu 1 --memory 1 {flags}", error, code=2)
-        offered = subprocess.check_output([os.environ["BLIXARDCTL"], "__complete", "vm", "create", "--"], text=True)
-        self.assertEqual({"--queue", "--wait", ""} & set(offered.splitlines()), {"--queue"})
+    def test_misused_queue_flags_are_usage_errors(self) -> None:
+        for flags, error in (("--queue-seconds 3", "--queue-seconds requires --queue\n"),
+                             ("--queue --queue-seconds x", "--queue-seconds: want"), ("--queue", "VMs with --queue,")):
+            self.ctl(f"vm place p q --vcpu 1 --memory 1 {flags}", error, code=2)
 
-    def test_replaced_commands_and_flags_are_hidden(self) -> None:
-        everything = self.ctl("--help-all", "--queue-seconds")
-        self.assertNotIn("--wait", everything)
-        for kind, verbs in REPLACED.items():
-            offered = self.ctl(f"{kind} unknown", code=2).replace(",", "").split()
+    def test_natural_guesses_are_usage_errors(self) -> None:
+        before = self.ctl("export")
+        for kind, verbs in GUESSES.items():
             for verb in verbs:
-                self.assertNotRegex(everything, rf"\b{kind} {verb}\b|\n  {verb} ")
-                self.assertNotIn(verb, offered)
-                self.ctl(f"{kind} {verb} --help", "replaced by")
+                name = "a" if kind == "node" else "x"
+                for words in name, f"{name} --label a=b":
+                    self.ctl(f"{kind} {verb} {words}", f'unknown command "{verb}"', " set", code=2)
+        for verb in "create", "place":
+            for flags in "--wait", "--queue --wait-seconds 3":
+                self.ctl(f"vm {verb} big --vcpu 99 --memory 1 {flags}", "unknown flag --wait", code=2)
+        self.assertEqual(self.ctl("export"), before)
+
+    def test_json_of_groups_and_tenants_has_their_budgets_and_limits(self) -> None:
+        def listed(command: str, key: str, *fields: str) -> list[list[object]]:
+            return [[each[field] for field in fields] for each in json.loads(self.ctl(f"{command} -o json"))[key]]
+
+        def budgets(command: str) -> list[list[object]]:
+            return listed(f"group {command}", "budgets", "tenant", "group", "max_unavailable")
+
+        def limits(command: str) -> list[list[object]]:
+            return listed(f"tenant {command}", "limits", "tenant", "max_priority", "max_pending")
+        for group in "g", "t/g", "u/g", "plain":
+            self.ctl(f"group add {group} --apart node")
+        for number, group in enumerate(["g", "t/g", "u/g"]):
+            self.ctl(f"group set {group} --max-unavailable {number}")
+        self.assertCountEqual(budgets("list"), [["", "g", 0], ["t", "g", 1], ["u", "g", 2]])
+        self.assertCountEqual(budgets("list --tenant t"), [["", "g", 0], ["t", "g", 1]])
+        self.assertEqual((budgets("get t/g"), budgets("get plain")), ([["t", "g", 1]], []))
+        self.assertEqual(listed("group get g", "budgets", "version"),
+                         [[each.version] for each in self.client.list_disruption_budgets() if not each.tenant])
+        self.ctl("tenant set t --max-priority 1 --max-pending 2")
+        self.ctl("tenant set idle --max-priority 3 --max-pending 4")
+        self.assertCountEqual(limits("list"), [["t", 1, 2], ["idle", 3, 4]])
+        self.assertEqual((limits("get t"), limits("get u")), ([["t", 1, 2]], []))
 
 
 class TenantRoleTest(ClusterTest):
@@ -193,3 +215,5 @@ class TenantRoleTest(ClusterTest):
         self.ctl(f"{tenant} vm get x", "1 vCPU, 2 GiB", "protected")
         self.assertNotIn("zone", self.ctl(f"{tenant} group get shop/g"))
         self.ctl(f"{tenant} tenant get", "shop")
+        for command, key in ("group get shop/g", "budgets"), ("tenant get", "limits"):  # which it may not read
+            self.assertNotIn(key, json.loads(self.ctl(f"{tenant} {command} -o json")))

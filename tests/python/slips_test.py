@@ -8,13 +8,12 @@ import tempfile
 from typing import Any
 
 from blixard import errors, v1
-from cluster import LARGE, SMALL, ClusterTest, eventually
+from cluster import LARGE, SMALL, ClusterTest
 
 
 class SlipCase(ClusterTest):
     def setUp(self) -> None:
         self.start(1)
-        eventually(lambda: self.client.get_feature_level() >= 6)
         self.environment = os.environ | {"XDG_CONFIG_HOME": self.enterContext(tempfile.TemporaryDirectory()),
                                          "BLIXARD_ENDPOINTS": self.addresses[0]}
         self.client.register_node(name="a", capacity=LARGE | {"disk_gib": 100})
@@ -121,7 +120,7 @@ class DryRunTest(SlipCase):
 
     def test_dry_run_checks_preconditions(self) -> None:
         self.ctl("group add g --apart node")
-        self.ctl("vm create queued --vcpu 999 --memory 1 --wait")
+        self.ctl("vm create queued --vcpu 999 --memory 1 --queue")
         vm, node = self.client.get_vm(name="db"), self.client.get_node(name="a")
         for words, read in (("vm delete db", vm), ("vm set db --vcpu 2", vm), ("node cordon a", node),
                             ("node uncordon -l '!x'", node), ("node remove a", node),

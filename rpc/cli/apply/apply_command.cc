@@ -45,6 +45,7 @@ struct ApplyFlags {
 absl::StatusOr<manifest::ApplyPlan> PlanFiles(manifest::ManifestReader& files,
                                               const manifest::ApplyOptions& options,
                                               const CommandContext& context) {
+  if (absl::Status level = OperationCalls{context}.AwaitFeatureLevel(); !level.ok()) return level;
   const absl::StatusOr<LiveObjects> live = FetchLiveObjects(context, options, &files.manifest());
   if (!live.ok()) return live.status();
   absl::StatusOr<manifest::ApplyPlan> plan = manifest::PlanApply(files, *live, options);

@@ -35,7 +35,7 @@ absl::Status FetchVms(const CommandContext& context, const std::string& tenant,
   add(*pending);
   for (auto vm = live.vms.begin(); vm != live.vms.end();) {
     const auto listed = vm++;
-    if (listed->second.Unpack().has_needs()) continue;  // older servers list no specs
+    if (listed->second.Unpack().has_needs()) continue;  // a large gang is listed without specs
     queue.set_tenant(listed->first.first);
     queue.set_name(listed->first.second);
     live.vms.erase(listed);
@@ -92,7 +92,7 @@ absl::Status FetchDefinitions(const CommandContext& context, LiveObjects& live) 
   if (!tenants.ok()) return tenants.status();
   for (const v1::Tenant& tenant : tenants->tenants()) live.tenants[tenant.name()] = tenant;
   const auto pools = ListAllPools(context, "");
-  if (!pools.ok()) return absl::IsUnimplemented(pools.status()) ? absl::OkStatus() : pools.status();
+  if (!pools.ok()) return pools.status();
   for (const v1::Pool& pool : pools->pools()) live.pools[pool.name()] = pool;
   live.knows_pools = true;
   return absl::OkStatus();
@@ -101,9 +101,7 @@ absl::Status FetchDefinitions(const CommandContext& context, LiveObjects& live) 
 absl::Status FetchProblems(const CommandContext& context, LiveObjects& live) {
   const auto problems = OperationCalls{context}.Ask(v1::ListProblemsRequest());
   if (problems.ok()) live.problems = *problems;
-  const bool is_optional =
-      absl::IsUnimplemented(problems.status()) || absl::IsPermissionDenied(problems.status());
-  return is_optional ? absl::OkStatus() : problems.status();
+  return absl::IsPermissionDenied(problems.status()) ? absl::OkStatus() : problems.status();
 }
 
 }  // namespace
@@ -111,10 +109,9 @@ absl::Status FetchProblems(const CommandContext& context, LiveObjects& live) {
 absl::StatusOr<LiveObjects> FetchLiveObjects(const CommandContext& context,
                                              const manifest::ApplyOptions& options,
                                              const manifest::Manifest* scope) {
-  const auto level = context.Ask(v1::GetFeatureLevelRequest());
-  if (!level.ok()) return level.status();
-  LiveObjects live = {.level = level->feature_level(),
-                      .is_tenant_role = level->has_caller_tenant()};
+  const auto caller = context.Ask(v1::GetFeatureLevelRequest());
+  if (!caller.ok()) return caller.status();
+  LiveObjects live = {.is_tenant_role = caller->has_caller_tenant()};
   const bool needs_all = scope == nullptr || options.prune;
   absl::Status status = FetchDefinitions(context, live);
   // The role tenant may not read these, and needs none for its groups and VMs.

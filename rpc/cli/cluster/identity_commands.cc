@@ -37,9 +37,8 @@ struct IdentityFlags {
 };
 
 void PrintOwnerIds(const v1::GetSettingsResponse& response) {
-  PrintLine(response.has_owner_id()
-                ? "owner ID " + response.owner_id()
-                : "no owner ID yet; it needs feature level 6 and a node with an agent");
+  PrintLine(response.has_owner_id() ? "owner ID " + response.owner_id()
+                                    : "no owner ID yet; it needs a node with an agent");
   for (const std::string& id : response.inherited_owner_ids()) PrintLine("inherited " + id);
 }
 
@@ -102,7 +101,7 @@ void AddClusterOwner(CLI::App& cluster, CommandContext& context) {
   flags->confirmation.AddTo(command);
   flags->run.AddDryRun(command);
   command.footer(
-      "A backup below feature level 6 has no owner ID, so the restored cluster gets a new one. "
+      "If a backup has no owner ID, the restored cluster gets a new one. "
       "Inherit the ID of the cluster that it replaces, which the messages of its VMs name. That "
       "cluster must never run again.\n\nExamples:\n"
       "  blixardctl cluster owner\n"

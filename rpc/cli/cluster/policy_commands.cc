@@ -1,12 +1,10 @@
-// blixardctl cluster settings, group budget and tenant limits. Without a flag that sets something,
-// each shows the current values.
+// blixardctl cluster settings, fencing and release-restored. Without a flag that sets something,
+// the first two show the current values.
 #include <fmt/format.h>
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
-#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
@@ -21,7 +19,6 @@
 #include "rpc/cli/patching.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_output.h"
-#include "rpc/cli/text_table.h"
 #include "rpc/net/mac_address.h"
 #include "rpc/proto/operations.pb.h"
 
@@ -31,13 +28,8 @@ namespace {
 struct PolicyFlags {
   v1::ClusterSettings settings;
   std::string name;
-  std::string tenant;
-  std::optional<uint32_t> max_unavailable;
-  bool remove = false;
   bool pause = false;
   bool resume = false;
-  std::optional<int32_t> max_priority;
-  std::optional<uint32_t> max_pending;
   RunFlags run;
 };
 
@@ -156,76 +148,6 @@ absl::Status ReleaseRestored(const PolicyFlags& flags, const CommandContext& con
                   "restored pending requests released");
 }
 
-absl::Status ShowBudgets(const PolicyFlags& flags, const CommandContext& context) {
-  v1::ListPoliciesRequest listing;
-  listing.set_with_versions(true);
-  auto all = OperationCalls{context}.List(listing);
-  if (!all.ok()) return all.status();
-  all->clear_limits();
-  for (const v1::DisruptionBudget& budget : std::exchange(*all->mutable_budgets(), {})) {
-    if (!flags.name.empty() && budget.group() != flags.name) continue;
-    if (flags.tenant.empty() || budget.tenant() == flags.tenant) *all->add_budgets() = budget;
-  }
-  return PrintListing(context, all, [](const v1::ListPoliciesResponse& shown) {
-    TextTable table({"group", "tenant", "max unavailable"});
-    for (const v1::DisruptionBudget& budget : shown.budgets())
-      table.Add({budget.group(), budget.tenant().empty() ? "(shared)" : budget.tenant(),
-                 absl::StrCat(budget.max_unavailable())});
-    return table;
-  });
-}
-
-absl::Status Budget(const PolicyFlags& typed, const CommandContext& context) {
-  PolicyFlags flags = typed;
-  if (const size_t slash = typed.name.find('/'); slash != std::string::npos) {
-    flags.tenant = typed.name.substr(0, slash);
-    flags.name = typed.name.substr(slash + 1);
-    if (!typed.tenant.empty() && typed.tenant != flags.tenant)
-      return absl::InvalidArgumentError(
-          absl::StrCat(typed.name, " contradicts --tenant ", typed.tenant));
-  }
-  if (!flags.max_unavailable && !flags.remove) return ShowBudgets(flags, context);
-  v1::SetDisruptionBudgetRequest request;
-  request.mutable_budget()->set_group(flags.name);
-  request.mutable_budget()->set_tenant(flags.tenant);
-  if (flags.max_unavailable) request.mutable_budget()->set_max_unavailable(*flags.max_unavailable);
-  return RunWrite(context, flags.run, request,
-                  fmt::format("disruption budget of group {} {}", typed.name,
-                              flags.remove ? "removed" : "set"));
-}
-
-absl::Status ShowLimits(const PolicyFlags& flags, const CommandContext& context) {
-  v1::ListPoliciesRequest listing;
-  listing.set_with_versions(true);
-  auto all = OperationCalls{context}.List(listing);
-  if (!all.ok()) return all.status();
-  all->clear_budgets();
-  for (const v1::TenantLimits& limits : std::exchange(*all->mutable_limits(), {})) {
-    if (flags.name.empty() || limits.tenant() == flags.name) *all->add_limits() = limits;
-  }
-  return PrintListing(context, all, [](const v1::ListPoliciesResponse& shown) {
-    TextTable table({"tenant", ">max priority", ">max pending"});
-    for (const v1::TenantLimits& limits : shown.limits())
-      table.Add({limits.tenant(), absl::StrCat(limits.max_priority()),
-                 absl::StrCat(limits.max_pending())});
-    return table;
-  });
-}
-
-absl::Status Limits(const PolicyFlags& flags, const CommandContext& context) {
-  if (!flags.max_priority && !flags.max_pending) return ShowLimits(flags, context);
-  v1::SetTenantLimitsRequest request;
-  request.mutable_limits()->set_tenant(flags.name);
-  if (flags.max_priority) request.mutable_limits()->set_max_priority(*flags.max_priority);
-  if (flags.max_pending) request.mutable_limits()->set_max_pending(*flags.max_pending);
-  return RunWrite(context, flags.run, request, fmt::format("limits of tenant {} set", flags.name));
-}
-
-CLI::Option* AddOptionalName(CLI::App& command, std::string& name) {
-  AddName(command, name);
-  return command.get_option("name")->required(false);
-}
-
 }  // namespace
 
 void AddClusterSettings(CLI::App& cluster, CommandContext& context) {
@@ -285,8 +207,9 @@ void AddClusterSettings(CLI::App& cluster, CommandContext& context) {
 void AddClusterAutomation(CLI::App& cluster, CommandContext& context) {
   const auto flags = std::make_shared<PolicyFlags>();
   CLI::App& fencing = *cluster.add_subcommand("fencing", "Show, pause or resume automatic fencing");
-  AddOptionalName(fencing, flags->name)
-      ->description("Node to pause or resume. Default: the cluster");
+  AddName(fencing, flags->name);
+  fencing.get_option("name")->required(false)->description(
+      "Node to pause or resume. Default: the cluster");
   CLI::Option* const pause =
       fencing.add_flag("--pause", flags->pause, "Stop running the fence command");
   fencing.add_flag("--resume", flags->resume, "End the pause")->excludes(pause);
@@ -308,52 +231,6 @@ void AddClusterAutomation(CLI::App& cluster, CommandContext& context) {
       "one of them. First cancel those that are running already.\n\nExample:\n"
       "  blixardctl cluster release-restored");
   RunStep(release, flags, context, ReleaseRestored);
-}
-
-void AddGroupBudget(CLI::App& group, CommandContext& context) {
-  const auto flags = std::make_shared<PolicyFlags>();
-  CLI::App& command = *group.add_subcommand("budget", "Show or set disruption budgets");
-  CLI::Option* const name =
-      command.add_option("name", flags->name, "Name of the group, or TENANT/NAME")
-          ->check(CheckQualifiedName);
-  command.add_option("--tenant", flags->tenant,
-                     "Tenant that owns the group. Default: a shared group");
-  CLI::Option* const limit =
-      command
-          .add_option("--max-unavailable", flags->max_unavailable,
-                      "Number of members that may be down or migrating at once")
-          ->needs(name);
-  command.add_flag("--remove", flags->remove, "Remove the budget")->needs(name)->excludes(limit);
-  flags->run.AddDryRun(command);
-  command.footer(
-      "Examples:\n"
-      "  blixardctl group budget\n"
-      "  blixardctl group budget db --max-unavailable 1");
-  AddVersionFlag(command, context);
-  RunStep(command, flags, context, Budget);
-}
-
-void AddTenantLimits(CLI::App& tenant, CommandContext& context) {
-  const auto flags = std::make_shared<PolicyFlags>();
-  CLI::App& command =
-      *tenant.add_subcommand("limits", "Show or set priority caps and queue limits");
-  CLI::Option* const name = AddOptionalName(command, flags->name);
-  command
-      .add_option("--max-priority", flags->max_priority,
-                  "Highest priority that the tenant's VMs may request")
-      ->needs(name);
-  command
-      .add_option("--max-pending", flags->max_pending,
-                  "Maximum number of the tenant's VMs in the pending queue")
-      ->needs(name);
-  flags->run.AddDryRun(command);
-  command.footer(
-      "Omitted limits keep their values. Only tenants whose limits were set are "
-      "shown.\n\nExamples:\n"
-      "  blixardctl tenant limits\n"
-      "  blixardctl tenant limits blue --max-priority 100");
-  AddVersionFlag(command, context);
-  RunStep(command, flags, context, Limits);
 }
 
 }  // namespace blixard::rpc

@@ -28,7 +28,7 @@ v1::Precondition PreconditionIn(const auto& objects, const auto& key) {
   return absent;
 }
 
-// Sends only what differs, which an older cluster may then accept.
+// Sends only what differs.
 void PlanSettings(PlanBuilder& builder, const v1::ClusterSettings& stated) {
   builder.Begin(MakeDetail("settings", "", ""), &stated);
   const v1::GetSettingsResponse& read = builder.live.settings;

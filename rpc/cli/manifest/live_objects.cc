@@ -5,7 +5,6 @@
 #include <set>
 
 #include "rpc/cli/manifest/objects.h"
-#include "rpc/client/field_levels.h"
 #include "rpc/client/vm_name.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
@@ -65,7 +64,6 @@ Manifest Export(const LiveObjects& live, const std::string& tenant) {
   Manifest manifest;
   if (tenant.empty()) {
     *manifest.mutable_settings() = live.EffectiveSettings();
-    ClearNewerFields(live.level, *manifest.mutable_settings());
     for (const auto& [name, node] : live.nodes) *manifest.add_nodes() = FromApi(node);
     for (const auto& [name, pool] : live.pools) *manifest.add_pools() = FromApi(pool);
     std::set<std::string> tenants;

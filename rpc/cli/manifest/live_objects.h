@@ -26,7 +26,6 @@ struct LiveObjects {
   Tenant DescribeTenant(const std::string& name) const;
   Group DescribeGroup(const v1::Group& group) const;
 
-  uint32_t level = 0;
   bool is_tenant_role = false;  // of the caller
   v1::GetSettingsResponse settings{};
   std::map<std::string, v1::Node> nodes{};
@@ -38,14 +37,12 @@ struct LiveObjects {
   std::map<Key, v1::DisruptionBudget> budgets{};
   bool knows_budgets = false;           // a tenant may not list them
   std::map<Key, Packed<v1::Vm>> vms{};  // placed or pending; the default tenant is "default"
-  v1::ListProblemsResponse
-      problems{};  // empty if the cluster is older, or the caller may not list them
+  v1::ListProblemsResponse problems{};  // empty if the caller may not list them
 };
 
 v1::ClusterSettings DefaultSettings();
 
-// Everything, or only the groups and VMs of `tenant`. Omits the settings that are newer than the
-// cluster's feature level: they have their defaults, and an older blixardctl would refuse them.
+// Everything, or only the groups and VMs of `tenant`.
 Manifest Export(const LiveObjects& live, const std::string& tenant);
 
 }  // namespace blixard::rpc::manifest

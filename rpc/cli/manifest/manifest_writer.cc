@@ -40,7 +40,6 @@ const Object& ChildOf(const Object& object, const Field* field, int index) {
 // Only strings and unsigned integers are repeated in the schema.
 std::string TextOf(const Object& object, const Field* field, int index = 0) {
   const auto& of = *object.GetReflection();
-  // Version 0.3.0 reads only a number.
   if (IsMacPrefix(*field)) return fmt::format("{:#06x}", of.GetUInt32(object, field));
   switch (field->cpp_type()) {
     case Field::CPPTYPE_INT32:

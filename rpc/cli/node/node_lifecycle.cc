@@ -55,9 +55,7 @@ void WarnIfQuorumIsAtStake(const std::vector<std::string>& drained, const Comman
   std::set<std::string> drained_replicas;
   std::set<std::string> cordoned_replicas;
   for (const v1::Node& host : hosts->nodes()) {
-    const auto& labels = host.traits().labels();
-    if (!labels.contains(kReplicaLabel)) continue;  // an old server ignores the selector
-    const std::string& replica = labels.at(kReplicaLabel);
+    const std::string& replica = host.traits().labels().at(kReplicaLabel);
     if (std::ranges::count(drained, host.name()) > 0) drained_replicas.insert(replica);
     if (host.traits().cordoned()) cordoned_replicas.insert(replica);
   }
@@ -83,7 +81,7 @@ void WarnIfQuorumIsAtStake(const std::vector<std::string>& drained, const Comman
                   NameNodes(drained), remaining, voters));
 }
 
-// A single node uses the older method, which every cluster has.
+// The response for a single node has `operation` instead of a list, which scripts read.
 absl::Status Drain(const MaintenanceFlags& flags, const CommandContext& context) {
   const auto run = [&](const auto& request) {
     return RunWrite(context, flags.run, request, NameNodes(flags.names) + " cordoned",
@@ -126,16 +124,12 @@ absl::StatusOr<bool> IsSilent(const std::string& name, std::chrono::steady_clock
   v1::GetHeartbeatRequest request;
   request.set_node(name);
   const auto heartbeat = OperationCalls{context}.Ask(request);
-  const bool is_old =
-      absl::IsUnimplemented(heartbeat.status()) || absl::IsFailedPrecondition(heartbeat.status());
-  if (is_old || absl::IsAborted(heartbeat.status())) {
+  if (absl::IsAborted(heartbeat.status())) {
     if (listened < 2 * lease) return false;  // a host that is off becomes silent meanwhile
     return absl::FailedPreconditionError(
         fmt::format("cannot fence node \"{}\" yet: it is not silent after two leases, and {}; try "
                     "again later, or add --force",
-                    name,
-                    is_old ? "a replica is too old to tell whether its agent still sends heartbeats"
-                           : std::string(heartbeat.status().message())));
+                    name, std::string(heartbeat.status().message())));
   }
   if (!heartbeat.ok()) return heartbeat.status();
   // The age is rounded down.

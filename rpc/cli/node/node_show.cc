@@ -17,7 +17,6 @@
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/listing_flags.h"
 #include "rpc/cli/operation/operation_text.h"
-#include "rpc/cli/patching.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/resource_flags.h"
@@ -75,10 +74,21 @@ std::vector<std::string> DescribeHardware(const v1::NodeTraits& traits) {
   return parts;
 }
 
+// "vCPU x4, memory x1.5". Omits ratios of 1.
+std::string DescribeOvercommit(const v1::Overcommit& overcommit) {
+  std::vector<std::string> ratios;
+  const auto add = [&](const char* resource, uint32_t milli) {
+    if (milli != 0 && milli != 1000)
+      ratios.push_back(absl::StrCat(resource, " x", FormatMilli(milli)));
+  };
+  add("vCPU", overcommit.vcpu());
+  add("memory", overcommit.memory());
+  add("disk", overcommit.disk());
+  return absl::StrJoin(ratios, ", ");
+}
+
 void PrintUsage(const v1::Node& node) {
   PrintField("used", Describe(node.used()));
-  // Version 0.1.0 reports only the totals.
-  if (!node.has_allocatable()) return PrintField("hardware", DescribeHardware(node.traits()));
   PrintField("NUMA cells", DescribeCells(node));
   PrintField("GPUs", DescribeGpus(node));
   std::vector<std::string> others;
@@ -242,34 +252,7 @@ absl::StatusOr<v1::GetNodeResponse> FindNode(const CommandContext& context, cons
   v1::GetNodeRequest get;
   get.set_name(name);
   get.set_consistency(consistency);
-  if (auto found = context.Ask(get); !IsUnknownMethod(found.status())) return found;
-
-  v1::ListNodesRequest list;
-  list.set_page_size(kListPageSize);
-  list.set_consistency(consistency);
-  const auto all = AskForAll(context, list);
-  if (!all.ok()) return all.status();
-  for (const v1::Node& node : all->nodes()) {
-    if (node.name() != name) continue;
-    v1::GetNodeResponse found;
-    *found.mutable_node() = node;
-    found.set_applied_index(all->applied_index());
-    found.set_consistency(all->consistency());
-    return found;
-  }
-  return absl::NotFoundError(absl::StrCat("node \"", name, "\" not found"));
-}
-
-std::string DescribeOvercommit(const v1::Overcommit& overcommit) {
-  std::vector<std::string> ratios;
-  const auto add = [&](const char* resource, uint32_t milli) {
-    if (milli != 0 && milli != 1000)
-      ratios.push_back(absl::StrCat(resource, " x", FormatMilli(milli)));
-  };
-  add("vCPU", overcommit.vcpu());
-  add("memory", overcommit.memory());
-  add("disk", overcommit.disk());
-  return absl::StrJoin(ratios, ", ");
+  return context.Ask(get);
 }
 
 }  // namespace blixard::rpc

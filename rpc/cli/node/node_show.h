@@ -14,7 +14,6 @@ namespace blixard::rpc {
 void AddNodeGet(CLI::App& node, CommandContext& context);
 void AddNodeList(CLI::App& node, CommandContext& context);
 
-// Reads one node, also from a server without GetNode, whose nodes have no version.
 absl::StatusOr<v1::GetNodeResponse> FindNode(
     const CommandContext& context, const std::string& name,
     v1::Consistency consistency = v1::CONSISTENCY_LINEARIZABLE);
@@ -22,9 +21,6 @@ absl::StatusOr<v1::GetNodeResponse> FindNode(
 // Marks a node whose host runs a replica. The value is the replica's ID.
 inline constexpr char kReplicaLabel[] = "blixard/replica";
 absl::StatusOr<v1::ListNodesResponse> ListReplicaHosts(const CommandContext& context);
-
-// "vCPU x4, memory x1.5". Omits ratios of 1.
-std::string DescribeOvercommit(const v1::Overcommit& overcommit);
 
 }  // namespace blixard::rpc
 

@@ -51,6 +51,12 @@ struct OperationCalls {
     return AskForAll(*this, std::move(request));
   }
 
+  absl::Status AwaitFeatureLevel() const {
+    v1::GetFeatureLevelRequest request;
+    const absl::StatusOr<PlacementClient*> client = context.ClientFor(request);
+    return client.ok() ? OperationsClient(**client).AwaitFeatureLevel() : client.status();
+  }
+
   const CommandContext& context;
 };
 

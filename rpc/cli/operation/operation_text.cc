@@ -70,7 +70,7 @@ void PrintHost(const v1::HostStatus& host) {
   PrintField("capabilities", absl::StrJoin(lines, ", "));
 }
 
-// E.g. "7, 9 (blue/db, stopped)". An older agent reports only the IDs of those that run.
+// E.g. "7, 9 (blue/db, stopped)". An agent may report only the IDs of those that run.
 std::string DescribeUnknownGuests(const v1::NodeStatus& status) {
   std::map<uint64_t, std::string> details;
   for (const uint64_t id : status.unknown_vms()) details[id] = "";

@@ -2,13 +2,11 @@
 #include <cmath>
 #include <cstdint>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/extra_writes.h"
@@ -21,7 +19,6 @@
 #include "rpc/cli/tenant/tenant_show.h"
 #include "rpc/client/preconditions.h"
 #include "rpc/parsing/amount.h"
-#include "rpc/proto/output.pb.h"
 #include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
@@ -90,9 +87,7 @@ absl::Status SetTenant(const QuotaFlags& flags, const CommandContext& context) {
   if (flags.dry_run) {
     absl::Status checked = writes.Check();
     if (checked.ok() && context.precondition.version() != 0) {
-      v1::GetTenantRequest request;
-      request.set_tenant(flags.name);
-      const auto found = context.Ask(request);
+      const auto found = FindTenant(context, flags.name);
       if (!found.ok()) return found.status();
       checked = CheckIfFlags(context.precondition, PreconditionOf(found->tenant()));
     }
@@ -103,48 +98,6 @@ absl::Status SetTenant(const QuotaFlags& flags, const CommandContext& context) {
   const ExtraWrites::Patch send = [&] { return context.Ask(*patch).status(); };
   return PrintUpdated(context, writes.SendAfter(has_patch ? send : nullptr),
                       (writes.empty() ? "quota of tenant " : "tenant ") + flags.name);
-}
-
-v1::UpdateReport FindRemoved(const v1::Tenant& before, const v1::TenantAmounts& quota) {
-  v1::Tenant after;
-  *after.mutable_quota() = quota;
-  std::set<std::string> limited;
-  for (const QuotaRow& row : QuotaRows(after)) {
-    if (!row.limit.empty()) limited.insert(row.resource);
-  }
-  v1::UpdateReport report;
-  for (const QuotaRow& row : QuotaRows(before)) {
-    if (row.limit.empty() || limited.contains(row.resource)) continue;
-    report.add_removed(absl::StrCat("limit on ", row.resource, ": ", row.limit));
-  }
-  return report;
-}
-
-// For clusters below feature level 3, which have no patches.
-v1::SetQuotaRequest ToUpdate(const v1::PatchTenantRequest& patch) {
-  v1::SetQuotaRequest update;
-  update.set_tenant(patch.tenant());
-  *update.mutable_quota() = patch.quota();
-  return update;
-}
-
-absl::Status Replace(const QuotaFlags& flags, const CommandContext& context) {
-  absl::StatusOr<v1::PatchTenantRequest> patch = MakePatch(flags);
-  if (!patch.ok()) return patch.status();
-  patch->set_remove_all(true);
-  const absl::StatusOr<bool> supports_patches = SupportsPatches(context);
-  if (!supports_patches.ok()) return supports_patches.status();
-  const std::string summary = absl::StrCat(
-      "quota of tenant ", flags.name, patch->quota().ByteSizeLong() == 0 ? " removed" : " set");
-  return RetryOnConflict(context, [&]() -> absl::Status {
-    const auto found = FindTenant(context, flags.name);
-    if (!found.ok()) return found.status();
-    patch->set_if_version(found->tenant().version());  // so that the report is exact
-    absl::Status sent =
-        *supports_patches ? context.Ask(*patch).status() : context.Ask(ToUpdate(*patch)).status();
-    if (!sent.ok()) return sent;
-    return PrintUpdate(context, summary, FindRemoved(found->tenant(), patch->quota()), "tenant");
-  });
 }
 
 std::shared_ptr<QuotaFlags> AddLimitFlags(CLI::App& command) {
@@ -193,18 +146,6 @@ void AddSet(CLI::App& tenant, CommandContext& context) {
   RunStep(set, flags, context, SetTenant);
 }
 
-void AddQuota(CLI::App& tenant, CommandContext& context) {
-  CLI::App& quota = *tenant.add_subcommand("quota", "Replace the quota of a tenant");
-  quota.footer(
-      "An omitted resource becomes unlimited, and removed limits are reported. Existing VMs are "
-      "not "
-      "affected. VMs created without a tenant belong to the tenant \"default\".\n\n"
-      "Example:\n"
-      "  blixardctl tenant quota blue --vms 100 --vcpu 400 --memory-gib 1.5T");
-  RunStep(quota, AddLimitFlags(quota), context, Replace);
-  AddVersionFlag(quota, context);
-}
-
 }  // namespace
 
 void AddTenantCommand(CLI::App& app, CommandContext& context) {
@@ -216,7 +157,6 @@ void AddTenantCommand(CLI::App& app, CommandContext& context) {
       "  blixardctl tenant list\n\n"
       "Exit codes: 0 success; 1 rejected; 2 usage error; 3 cluster unavailable.");
   AddSet(tenant, context);
-  AddQuota(tenant, context);
   AddTenantGet(tenant, context);
   AddTenantList(tenant, context);
 }

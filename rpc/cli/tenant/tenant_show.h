@@ -4,7 +4,6 @@
 
 #include <CLI/CLI.hpp>
 #include <string>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "rpc/cli/command_context.h"
@@ -15,20 +14,10 @@ namespace blixard::rpc {
 void AddTenantGet(CLI::App& tenant, CommandContext& context);
 void AddTenantList(CLI::App& tenant, CommandContext& context);
 
-// Reads one tenant, also from a server without GetTenant. An unknown tenant is empty and unlimited.
+// An unknown tenant is empty and unlimited.
 absl::StatusOr<v1::GetTenantResponse> FindTenant(
     const CommandContext& context, const std::string& name,
     v1::Consistency consistency = v1::CONSISTENCY_LINEARIZABLE);
-
-// The usage and limit of one resource, in the units of the command line.
-struct QuotaRow {
-  std::string resource{};  // e.g. "memory GiB" or "resource ports"
-  std::string used{};
-  std::string limit{};  // empty: unlimited
-};
-
-// Returns VMs, vCPU, memory, disk and GPUs, then the extended resources by name.
-std::vector<QuotaRow> QuotaRows(const v1::Tenant& tenant);
 
 }  // namespace blixard::rpc
 

@@ -5,11 +5,9 @@
 #include <iostream>
 #include <string>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "rpc/cli/choice_flag.h"
-#include "rpc/cli/help_format.h"
 #include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/proto/operations.pb.h"
@@ -39,9 +37,7 @@ absl::StatusOr<std::string> ReadUserData(const std::string& path) {
 
 // How often to send a request that is refused for a reason that passes, at two per second.
 int64_t CountAttempts(const v1::OperationResponse& response) {
-  if (response.has_retry_seconds()) return 1 + 2 * int64_t{response.retry_seconds()};
-  // Version 0.3.0 reports a missing template only in these words.
-  return absl::StrContains(response.no_fit(), " template \"") ? 7 : 1;
+  return 1 + 2 * int64_t{response.retry_seconds()};
 }
 
 template <class Request>
@@ -162,19 +158,13 @@ void SubmitFlags::AddForPlacement(CLI::App& command) {
       ->check([](const std::string& path) { return path.empty() ? "the path is empty" : ""; })
       ->needs("--template");
   await.AddTo(command, "the guest runs");
-  // The released names are hidden flags, because the errors of an alias would name the new flag.
-  for (const std::string name : {"--queue", "--wait"}) {
-    CLI::Option* const queues = command.add_flag(
-        name, wait,
-        "If no node fits, join the pending queue and exit with code 0; see blixardctl vm pending");
-    CLI::Option* const seconds =
-        command.add_option(name + "-seconds", wait_seconds,
-                           "Leave the pending queue after this many seconds. Default: no limit");
-    seconds->needs(queues);
-    if (name == "--queue") continue;
-    queues->group(kHiddenFlags)->each([this](const std::string&) { queue_flag = "--wait"; });
-    seconds->group(kHiddenFlags);
-  }
+  CLI::Option* const queue = command.add_flag(
+      "--queue", wait,
+      "If no node fits, join the pending queue and exit with code 0; see blixardctl vm pending");
+  command
+      .add_option("--queue-seconds", wait_seconds,
+                  "Leave the pending queue after this many seconds. Default: no limit")
+      ->needs(queue);
   command.add_flag("--preempt", preempt,
                    "If no node fits, evict preemptible VMs of lower priority");
 }
@@ -183,8 +173,7 @@ absl::Status SubmitVms(const CommandContext& context, const SubmitFlags& flags,
                        const v1::PlaceVmsRequest& batch, bool dry_run) {
   if (batch.vms_size() > 1 && batch.at_least() != static_cast<uint32_t>(batch.vms_size())) {
     return absl::InvalidArgumentError(
-        "VMs with " + flags.queue_flag +
-        ", --priority, --template or another lifecycle flag are placed as a gang; "
+        "VMs with --queue, --priority, --template or another lifecycle flag are placed as a gang; "
         "add --all, or create them one at a time");
   }
   if (flags.guest_id != 0) {

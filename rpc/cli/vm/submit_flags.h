@@ -21,7 +21,6 @@ struct SubmitFlags {
   bool stopped = false;
   bool wait = false;
   uint32_t wait_seconds = 0;
-  std::string queue_flag = "--queue";  // as it was typed
   bool preempt = false;
   uint64_t guest_id = 0;  // of an unknown guest to adopt
 

@@ -1,4 +1,4 @@
-// blixardctl vm start, stop, migrate, confirm, abort, pin, unpin, options and pending.
+// blixardctl vm start, stop, restart, migrate, confirm, abort, unblock and pending.
 #include <fmt/format.h>
 
 #include <cstdint>
@@ -13,7 +13,6 @@
 #include "rpc/cli/commands.h"
 #include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/operation/operation_text.h"
-#include "rpc/cli/patching.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_table.h"
 #include "rpc/cli/vm/vm_show.h"
@@ -32,7 +31,6 @@ struct LifecycleFlags {
   bool force = false;
   uint64_t generation = 0;
   std::string message;
-  std::string template_name;
 
   template <class Request>
   Request Named() const {
@@ -87,12 +85,6 @@ absl::Status Restart(const LifecycleFlags& flags, const CommandContext& context)
              : ChangeState(flags, context, request, "will restart");
 }
 
-absl::Status SetTemplate(const LifecycleFlags& flags, const CommandContext& context) {
-  auto request = flags.Named<v1::SetVmTemplateRequest>();
-  request.set_template_name(flags.template_name);
-  return RunWrite(context, flags.run, request, flags.Say("has template " + flags.template_name));
-}
-
 absl::Status Unblock(const LifecycleFlags& flags, const CommandContext& context) {
   if (flags.vm.confirmation.IsWanted() && !flags.run.dry_run) {
     const auto found = FindVm(flags.vm, context);
@@ -117,29 +109,6 @@ absl::Status Confirm(const LifecycleFlags& flags, const CommandContext& context)
   request.set_message(flags.message);
   request.set_force(flags.force);
   return ChangeState(flags, context, request, kFailed ? "step aborted" : "step confirmed");
-}
-
-template <bool kPinned>
-absl::Status Pin(const LifecycleFlags& flags, const CommandContext& context) {
-  auto request = flags.Named<v1::SetVmOptionsRequest>();
-  request.mutable_options()->set_pinned(kPinned);
-  return RunWrite(context, flags.run, request, flags.Say(kPinned ? "pinned" : "unpinned"));
-}
-
-absl::Status SetOptions(const LifecycleFlags& flags, const CommandContext& context) {
-  if (!flags.vm.submit.any()) return NothingToChangeError();
-  if (flags.vm.submit.has_guest_options()) {
-    auto guest = flags.Named<v1::SetGuestOptionsRequest>();
-    *guest.mutable_guest_options() = flags.vm.submit.guest;
-    if (flags.vm.submit.options.ByteSizeLong() == 0)
-      return RunWrite(context, flags.run, guest, flags.Say("updated"));
-    guest.set_dry_run(flags.run.dry_run);
-    if (const auto sent = OperationCalls{context}.Ask(guest); !sent.ok()) return sent.status();
-    context.precondition.clear_guest_options();
-  }
-  auto request = flags.Named<v1::SetVmOptionsRequest>();
-  *request.mutable_options() = flags.vm.submit.options;
-  return RunWrite(context, flags.run, request, flags.Say("updated"));
 }
 
 absl::Status Migrate(const LifecycleFlags& flags, const CommandContext& context) {
@@ -211,14 +180,14 @@ void AddMigrate(CLI::App& vm, const std::shared_ptr<LifecycleFlags>& flags,
 
 void AddVmLifecycle(CLI::App& vm, CommandContext& context) {
   const auto flags = std::make_shared<LifecycleFlags>();
-  const auto add = [&](const char* verb, const char* what, const char* note, auto step,
-                       Targets::Use use = Targets::Use::kWrite) -> CLI::App& {
+  const auto add = [&](const char* verb, const char* what, const char* note,
+                       auto step) -> CLI::App& {
     CLI::App& command = *vm.add_subcommand(verb, what);
 
     flags->vm.AddTenant(command);
     flags->run.AddDryRun(command);
     command.footer(fmt::format("{}Example:\n  blixardctl vm {} web-1", note, verb));
-    RunForEach(command, flags, context, step, flags->vm.AsTargets(use));
+    RunForEach(command, flags, context, step, flags->vm.AsTargets());
     return command;
   };
   constexpr char kByOwner[] =
@@ -243,28 +212,11 @@ void AddVmLifecycle(CLI::App& vm, CommandContext& context) {
                      "the target.\n\n",
                      Confirm<true>),
                  *flags);
-  add("pin", "Keep a VM on its node",
-      "A pinned VM is never migrated, preempted or restarted elsewhere.\n\n", Pin<true>);
-  add("unpin", "Allow a pinned VM to move again", "", Pin<false>);
   flags->vm.confirmation.AddTo(
       add("unblock", "Let a VM start and move without the state that only its host has",
           "This can lose data, or make the VM run twice; vm get says what is at stake. After "
           "backup restore --hold, it also accepts the record of an unconfirmed VM as it is.\n\n",
           Unblock));
-  CLI::App& set_template = add("set-template", "Give a template to a stopped VM that has none", "",
-                               SetTemplate, Targets::Use::kOne);
-  set_template.add_option("template", flags->template_name, "Name of the template")->required();
-  AddIdFlag(set_template, context);
-  AddVersionFlag(set_template, context);
-  set_template.footer("Example:\n  blixardctl vm set-template old-1 cloud-image");
-  CLI::App& options =
-      add("options", "Change a VM's protection, priority, eviction, restart and recovery options",
-          "", SetOptions);
-  flags->vm.submit.AddGuestOptions(options);
-  flags->vm.submit.AddOptions(options);
-  options.footer(
-      "Examples:\n  blixardctl vm options web-1 --priority -10 --preemptible\n"
-      "  blixardctl vm options db-1 --protected");
 
   CLI::App& pending =
       *vm.add_subcommand("pending", "List the VMs in the pending queue, and why they wait");

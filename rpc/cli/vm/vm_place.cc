@@ -18,7 +18,6 @@
 #include "rpc/cli/group_rules.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
-#include "rpc/cli/node/node_names.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/text_output.h"
@@ -38,8 +37,7 @@ absl::Status SendCreate(v1::CreateVmRequest request, const VmFlags& flags,
   absl::Status status = PrintResponse(context, response, [&](const v1::CreateVmResponse& created) {
     if (!created.has_placement()) return;
     PrintLine(fmt::format("VM {} placed on {} (VM ID {})", name,
-                          NodeNames(context, flags.tenant).Locate(created.placement(), flags.name),
-                          created.placement().vm_id()));
+                          DescribeLocation(created.placement()), created.placement().vm_id()));
   });
   if (!status.ok() || response->has_placement()) return status;
   const auto& reasons = response->no_fit().reasons();
@@ -135,16 +133,15 @@ absl::Status AddMember(const std::string& word, VmFlags flags, v1::PlaceVmsReque
   return batch->has_like() ? absl::OkStatus() : flags.FillIn(*batch->mutable_like());
 }
 
-// Prints one line per VM. `locate(result, name)` describes where a VM was placed.
-template <class Result, class Locate>
-void PrintResults(const v1::PlaceVmsRequest& batch, const Repeated<Result>& results,
-                  const Locate& locate) {
+// Prints one line per VM.
+template <class Result>
+void PrintResults(const v1::PlaceVmsRequest& batch, const Repeated<Result>& results) {
   for (int i = 0; i < std::min(results.size(), batch.vms_size()); ++i) {
     const std::string& name = batch.vms(i).name();
     const v1::VmOutcome outcome = results[i].outcome();
     PrintLine(
         fmt::format("{:<24} {}{}", VmName(batch.tenant(), name), Words(outcome),
-                    outcome == v1::VM_OUTCOME_PLACED ? " on " + locate(results[i], name) : ""));
+                    outcome == v1::VM_OUTCOME_PLACED ? " on " + DescribeLocation(results[i]) : ""));
   }
 }
 
@@ -181,9 +178,7 @@ absl::Status DryRun(const v1::PlaceVmsRequest& batch, const CommandContext& cont
   const absl::Status printed =
       PrintResponse(context, response, [&](const v1::TryVmsResponse& tried) {
         PrintLine("dry run, nothing was changed:");
-        PrintResults(batch, tried.vms(), [](const v1::TriedVm& vm, const std::string&) {
-          return DescribeLocation(vm);
-        });
+        PrintResults(batch, tried.vms());
         if (placed > 0 && placed < tried.vms_size()) PrintLine(summary);
       });
   return placed > 0 ? printed : absl::NotFoundError(summary);
@@ -192,10 +187,7 @@ absl::Status DryRun(const v1::PlaceVmsRequest& batch, const CommandContext& cont
 absl::Status SendBatch(const v1::PlaceVmsRequest& batch, const CommandContext& context) {
   const auto response = context.Ask(batch);
   absl::Status status = PrintResponse(context, response, [&](const v1::PlaceVmsResponse& placed) {
-    NodeNames nodes(context, batch.tenant());
-    PrintResults(batch, placed.results(), [&](const v1::VmResult& vm, const std::string& name) {
-      return nodes.Locate(vm, name);
-    });
+    PrintResults(batch, placed.results());
   });
   if (!status.ok() || CountPlaced(response->results()) == batch.vms_size()) return status;
   return absl::NotFoundError("placed " + Summarize(*response, response->results()));

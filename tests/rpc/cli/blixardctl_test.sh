@@ -118,7 +118,7 @@ expect 2 "labels[0].key: want" node register a --vcpu 1 --memory-gib 1 --label "
 for zone in north south west; do
   expect 0 "registered" node register "$zone" --vcpu 16 --memory-gib 64 --label "zone=$zone" --numa-cells 2
 done
-expect 0 "west updated" node update west --label zone=west --taint dedicated=db
+expect 0 "west updated" node set west --label zone=west --taint dedicated=db
 expect 0 "tainted" node list --label zone=west
 expect 2 "needs at least one rule" group add db
 expect 0 "added" group add db --apart zone
@@ -147,13 +147,13 @@ expect 0 "cordoned (1)" vm explain new --vcpu 1 --memory-gib 1
 expect 0 "requested 64 vCPU" vm explain new --vcpu 64 --memory-gib 1 --each-node
 expect 0 "is on node south" vm explain db-1 --tenant blue
 expect 0 "node north uncordoned" node uncordon north
-expect 0 "updated" vm update db-1 --tenant blue --memory-gib 8
+expect 0 "updated" vm set db-1 --tenant blue --memory-gib 8
 expect 0 "2 vCPU, 8 GiB memory" vm get db-1 --tenant blue
-expect 1 "on its node: 0 of 1 nodes fit: insufficient vCPU (1)" vm update db-1 --tenant blue --vcpu 100
-expect 0 "quota of tenant blue set" tenant quota blue --vms 1 --memory-gib 1.5T
+expect 1 "on its node: 0 of 1 nodes fit: insufficient vCPU (1)" vm set db-1 --tenant blue --vcpu 100
+expect 0 "quota of tenant blue updated" tenant set blue --vms 1 --memory-gib 1.5T
 expect 1 "VM quota of tenant \"blue\" exceeded" vm create more --tenant blue --vcpu 1 --memory-gib 1
 expect 0 "1/1" tenant list
-expect 0 "quota of tenant blue removed" tenant quota blue
+expect 0 "quota of tenant blue updated" tenant set blue --remove-vms --remove-memory-gib
 expect 0 "need 25 empty nodes like south" vm count --vcpu 8 --memory-gib 1 --at-most 50 --on-nodes-like south
 expect 0 "VM blue/db-1 on node south" watch --after 0 --tenant blue --count 1
 expect 0 '"kind":"NODE_GONE"' --output json watch --after 0 --node n1 --count 6

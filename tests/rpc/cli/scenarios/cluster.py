@@ -15,7 +15,6 @@ TIMEOUT_S = 120
 
 
 class ClusterTest(unittest.TestCase):
-    daemon = ROOT / "rpc/daemon/blixardd"
     daemon_flags = ""
     client_flags = ""
     uses_tls = False
@@ -60,13 +59,13 @@ class ClusterTest(unittest.TestCase):
         return process
 
     def start(self, data="data"):
-        delay = "--shutdown-delay-ms 0" if self.daemon == ClusterTest.daemon else ""  # releases lack the flag
-        self.server = self.spawn(self.daemon, f"serve --id 1 --peer 1={self.address} --reuse-port --data-dir {data} "
-                                              f"--tick-ms 10 --log-level error {delay} {self.daemon_flags}")
+        self.server = self.spawn(ROOT / "rpc/daemon/blixardd",
+                                 f"serve --id 1 --peer 1={self.address} --reuse-port --data-dir {data} "
+                                 f"--tick-ms 10 --log-level error --shutdown-delay-ms 0 {self.daemon_flags}")
         self.wait_until_ready()
 
     def wait_until_ready(self):
-        # The client retries this write until the cluster has left feature level 0.
+        # The client retries this write until the cluster accepts writes.
         self.ctl("node cordon absent", "absent", code=1)
 
     def stop(self):

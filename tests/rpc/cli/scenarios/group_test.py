@@ -19,7 +19,7 @@ class ViolationTest(ClusterTest):
         self.assertEqual(self.json("group violations")["violations"], [])
 
     def test_relabelling_a_node_warns(self):
-        self.check_violates("node update s --label zone=n", "node set s --label zone=s")
+        self.check_violates("node set s --label zone=n", "node set s --label zone=s")
 
     def test_removing_the_topology_label_warns(self):
         self.check_violates("node set s --remove-label zone", "node set s --label zone=s",

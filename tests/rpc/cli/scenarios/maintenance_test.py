@@ -53,9 +53,9 @@ class MaintenanceTest(ClusterTest):
         self.assertIn("now running, 0 of 1 done", first_entry)
 
     def test_pending_vm_is_resized(self):
-        self.ctl("vm create big --vcpu 4000 --memory-gib 1 --wait")
+        self.ctl("vm create big --vcpu 4000 --memory-gib 1 --queue")
         self.ctl("vm set big --label app=db", "updated")
         operation = self.json("vm get big")["vm"]["status"]["operation"]
-        self.ctl("vm update big --vcpu 1", "updated")
+        self.ctl("vm set big --vcpu 1", "updated")
         self.ctl(f"operation wait {operation}", "succeeded")
         self.assertEqual(self.json("vm get big")["vm"]["labels"], {"app": "db"})

@@ -21,8 +21,7 @@ class EscapingTest(ClusterTest):
         self.assertEqual(self.vm("v")["labels"], {"note": CONTROLS})
         for command in ["vm list --show-labels", "vm get v", "node list --show-labels", "node get a",
                         "--output json vm get v", "export", "export -o json",
-                        f"vm adopt w {SMALL} --node a --group g", "group violations", "vm update v --label a=b",
-                        "node update a --label a=b", f"backup save '{CONTROLS}'"]:
+                        f"vm adopt w {SMALL} --node a --group g", "group violations", f"backup save '{CONTROLS}'"]:
             self.check_escaped(command)
 
     def test_errors_are_escaped(self):
@@ -60,8 +59,8 @@ class LocationTest(ClusterTest):
     def test_resize_names_the_new_cell_or_the_obstacle(self):
         for name in "xy":
             self.ctl(f"vm adopt {name} --node g --vcpu 4 --memory-gib 4 --on-cells 0")
-        self.ctl("vm update y --vcpu 6", "[NUMA cell 1]")
-        self.ctl("vm update y --vcpu 9", "NUMA", code=1)
+        self.ctl("vm set y --vcpu 6", "[NUMA cell 1]")
+        self.ctl("vm set y --vcpu 9", "NUMA", code=1)
 
 
 class WatchTest(ClusterTest):
@@ -103,7 +102,7 @@ class WordingTest(ClusterTest):
 
     def test_listings_show_ratios_exact_numbers_and_extended_resources(self):
         self.add_node("a", flags="--overcommit-vcpu 4 --resource nvidia.com/gpu=2")
-        self.ctl("tenant quota b --vms 1234567 --vcpu 1234567.5 --resource nvidia.com/gpu=3")
+        self.ctl("tenant set b --vms 1234567 --vcpu 1234567.5 --resource nvidia.com/gpu=3")
         self.ctl(f"vm create v --tenant b {SMALL} --resource nvidia.com/gpu=2")
         self.ctl("node list", "overcommit vCPU x4")
         self.ctl("node get a", "nvidia.com/gpu: 2/2 used")

@@ -67,10 +67,10 @@ class CapacityTest(ClusterTest):
         self.add_node("a", 8)
         for name in "xy":
             self.ctl(f"vm adopt {name} --node a --vcpu 8 --memory-gib 8")
-        self.ctl("vm update y --vcpu 4")
-        self.ctl("vm update y --memory-gib 16")
-        self.ctl("vm update y --vcpu 5", "insufficient vCPU", code=1)
-        self.ctl("tenant quota default --vcpu 2")
+        self.ctl("vm set y --vcpu 4")
+        self.ctl("vm set y --memory-gib 16")
+        self.ctl("vm set y --vcpu 5", "insufficient vCPU", code=1)
+        self.ctl("tenant set default --vcpu 2")
         self.ctl("vm set x --vcpu 4")
         self.assertEqual(self.node("a")["used"], {"vcpu_milli": 8000, "memory_mib": 24576, "disk_gib": 0})
 

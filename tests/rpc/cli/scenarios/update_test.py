@@ -1,65 +1,8 @@
-"""Patches change only what they name, and replacements report what they removed."""
-import os
-import unittest
-from pathlib import Path
-
+"""A set command changes only what it names."""
 from cluster import SMALL, ClusterTest
 
 TRAITS = "--label zone=n --taint owner=db --gpu T4:2 --overcommit-vcpu 4 --resource ports=4 --numa-cells 2"
 HOST = "--reserved-vcpu 2 --disk-unknown --failed-gpu 1 --reserved-for blue"
-# Released programs are kept next to the traces, outside the repository.
-RELEASED = Path(os.environ.get("BLIXARD_TRACES", "")).parent / "released/bb4beaa/bin/blixardd"
-
-
-class ReplaceTest(ClusterTest):
-    def test_node_update_reports_removals_and_keeps_the_cordon(self):
-        self.add_node("a", flags=TRAITS)
-        self.ctl("node cordon a")
-        self.ctl("node update a --label rack=7", "stays cordoned", "removed label zone=n", "removed GPUs T4:2",
-                 "removed taint owner=db", "removed overcommit vCPU x4", "removed resource ports=4", "2 NUMA cells")
-        self.ctl(f"vm create v {SMALL}", "cordoned", code=1)
-        self.assertEqual(self.json("node update a --vcpu 8")["removed"], [])
-        self.assertEqual(self.json("node update a --label row=1")["removed"], ["label rack=7"])
-        self.ctl("node get a", "8 vCPU, 64 GiB", "row=1")
-        self.ctl("node uncordon a")
-        self.ctl(f"vm create v {SMALL}", "placed on a")
-
-    def test_vm_update_reports_removed_labels(self):
-        self.add_node("a")
-        self.ctl("vm create v --vcpu 2.007 --memory-gib 1 --label a=1 --label b=1")
-        self.assertEqual(self.json("vm update v --memory-gib 2 --vcpu 0 --label b=2")["removed"], ["label a=1"])
-        self.assertEqual(self.vm("v")["labels"], {"b": "2"})
-        self.ctl("vm get v", "2.007 vCPU, 2 GiB")
-
-    def test_tenant_quota_reports_removed_limits(self):
-        self.ctl("tenant quota b --vms 0 --gpus 2 --resource ports=3")
-        self.assertEqual(self.json("tenant quota b --gpus 1")["removed"],
-                         ["limit on VMs: 0", "limit on resource ports: 3"])
-        self.assertEqual(self.quota("b"), {"gpu_milli": 1000, "others": {}})
-        self.ctl("tenant quota b", "removed limit on GPUs: 1")
-
-
-@unittest.skipUnless(RELEASED.exists(), "the released blixardd is not available")
-class ReleasedServerTest(ReplaceTest):
-    daemon = RELEASED
-    uses_tls = True
-
-    def test_new_features_fail_instead_of_being_ignored(self):
-        self.add_node("a")
-        for command in ["node set a --label x=y", "group add g --tenant blue --apart node",
-                        f"node register b {SMALL} --reserved-for blue", f"vm create v {SMALL} --require x||y"]:
-            self.assertRegex(self.ctl(command, code=1), "upgrade|feature level 3")
-        self.assertEqual(self.hosts(), [])
-
-
-class HeldLevelTest(ReleasedServerTest):
-    uses_tls = False
-
-    def setUp(self):
-        super().setUp()
-        self.stop()
-        self.daemon, self.daemon_flags = ClusterTest.daemon, "--hold-level"
-        self.start()
 
 
 class PatchTest(ClusterTest):
@@ -67,6 +10,7 @@ class PatchTest(ClusterTest):
         self.add_node("a", flags=f"{TRAITS} {HOST} --cordoned")
         traits = self.node("a")["traits"]
         self.ctl("node set a --label rack=7 --overcommit-memory 1.5")
+        self.ctl("node list", "reserved for blue", "host reserves 2 vCPU", "/unknown", "failed GPU 1")
         traits["labels"]["rack"] = "7"
         traits["overcommit"]["memory"] = 1500
         self.assertEqual(self.node("a")["traits"], traits)
@@ -82,11 +26,6 @@ class PatchTest(ClusterTest):
         self.add_node("a", flags="--taint k=v --taint k=v:PreferNoSchedule")
         self.ctl("node set a --remove-taint k=other --remove-taint k:NoSchedule")
         self.assertEqual(self.node("a")["traits"]["taints"], [{"key": "k", "value": "v", "only_if_need_be": True}])
-
-    def test_node_update_keeps_attributes_that_it_has_no_flags_for(self):
-        self.add_node("a", flags=f"{TRAITS} {HOST}")
-        self.ctl("node update a --gpu A100:1 --gpu T4:2")
-        self.ctl("node list", "reserved for blue", "host reserves 2 vCPU", "/unknown", "failed GPU 2")
 
     def test_vm_set_keeps_what_it_does_not_name(self):
         self.add_node("a", flags=TRAITS)
@@ -111,7 +50,7 @@ class PatchTest(ClusterTest):
     def test_gpus_can_be_added_removed_and_marked_as_failed(self):
         self.add_node("g", flags="--gpu T4:2")
         self.ctl(f"vm create plain {SMALL}")
-        self.ctl("node update g --gpu T4:1")
+        self.ctl("node set g --gpu T4:1")
         self.ctl("node set g --gpu T4:2 --failed-gpu 0")
         self.ctl(f"vm create v {SMALL} --gpus 1", "[GPU 1]")
         self.ctl(f"vm create w {SMALL} --gpus 1", code=1)
@@ -123,7 +62,7 @@ class PatchTest(ClusterTest):
 
     def test_cells_follow_the_capacity(self):
         self.add_node("a", flags="--numa-cells 2")
-        self.ctl("node update a --memory-gib 128")
+        self.ctl("node set a --memory-gib 128")
         self.assertEqual(self.node("a")["traits"]["cells"], [{"vcpu_milli": 8000, "memory_mib": 65536}] * 2)
 
     def test_flags_without_an_effect_are_usage_errors(self):
@@ -137,20 +76,13 @@ class ConcurrencyTest(ClusterTest):
     def test_concurrent_changes_of_different_fields_all_take_effect(self):
         self.add_node("a")
         self.ctl(f"vm create v {SMALL}")
-        for size, verb in enumerate(["update", "set"] * 4, start=2):
-            self.concurrently(f"node {verb} a --vcpu {size * 10}", f"node {verb} a --memory-gib {size * 10}",
-                              f"node {verb} a --label round={size}", "node cordon a",
-                              f"vm {verb} v --vcpu {size}", f"vm {verb} v --memory-gib {size}")
+        for size in range(2, 10):
+            self.concurrently(f"node set a --vcpu {size * 10}", f"node set a --memory-gib {size * 10}",
+                              f"node set a --label round={size}", "node cordon a",
+                              f"vm set v --vcpu {size}", f"vm set v --memory-gib {size}")
             self.ctl("node list --show-labels", f"{size}.0/{size}0.0", f"round={size}", "cordoned")
             self.ctl("node get a", f"{size}0 vCPU, {size}0 GiB", f" {size} vCPU, {size} GiB")
             self.ctl("node uncordon a")
-
-    def test_concurrent_replacements_report_each_removal_once(self):
-        self.add_node("a")
-        reports = "".join(self.concurrently(*[f"node update a --label k{number}=v" for number in range(8)]))
-        kept = self.node("a")["traits"]["labels"]
-        for number in range(8):
-            self.assertEqual(reports.count(f"removed label k{number}="), 0 if f"k{number}" in kept else 1)
 
     def test_stale_version_changes_nothing(self):
         self.add_node("a")

@@ -1,4 +1,4 @@
-// blixardctl vm set, which changes only what it names, and the hidden vm update.
+// blixardctl vm set, which changes only what it names.
 #include <cstdint>
 #include <memory>
 #include <set>
@@ -67,10 +67,9 @@ void WarnOfUnappliedSize(const VmFlags& flags, const CommandContext& context) {
         ": its guest gets a new size only at its next start; see blixardctl vm restart"));
 }
 
-// Sends a v1::PatchVmRequest or v1::UpdateVmRequest, and notes the VM's placement in `report`.
-template <class Request>
-absl::Status ChangeSpec(const Request& request, const VmFlags& flags, const CommandContext& context,
-                        v1::UpdateReport* report) {
+// Notes the VM's placement in `report`.
+absl::Status ChangeSpec(const v1::PatchVmRequest& request, const VmFlags& flags,
+                        const CommandContext& context, v1::UpdateReport* report) {
   const auto response = context.Ask(request);
   if (!response.ok()) return response.status();
   const std::string name = VmName(flags.tenant, flags.name);
@@ -85,54 +84,14 @@ absl::Status ChangeSpec(const Request& request, const VmFlags& flags, const Comm
   return absl::OkStatus();
 }
 
-absl::Status PrintVmUpdate(const v1::UpdateReport& report, const VmFlags& flags,
-                           const CommandContext& context) {
+void PrintVmUpdate(const v1::UpdateReport& report, const VmFlags& flags,
+                   const CommandContext& context) {
   const v1::VmPlacement& placement = report.placement();
   std::string summary = absl::StrCat("VM ", VmName(flags.tenant, flags.name), " updated");
   // A resize may move the VM to other cells.
   if (!placement.cells().empty() || !placement.gpus().empty())
     summary += "; it is on " + DescribeLocation(placement);
-  return PrintUpdate(context, summary, report, "vm");
-}
-
-// For clusters below feature level 3, which have no patches.
-v1::UpdateVmRequest ToUpdate(const v1::PatchVmRequest& patch, const v1::Vm& vm) {
-  v1::UpdateVmRequest update;
-  update.set_name(patch.name());
-  update.set_tenant(patch.tenant());
-  if (patch.resources().ByteSizeLong() > 0)
-    *update.mutable_resources() = Patched(vm.resources(), patch.resources());
-  if (patch.remove_all_labels()) *update.mutable_labels()->mutable_labels() = patch.labels();
-  return update;
-}
-
-absl::Status UpdateVm(const VmFlags& flags, const CommandContext& context) {
-  v1::PatchVmRequest patch;
-  patch.set_name(flags.name);
-  patch.set_tenant(flags.tenant);
-  patch.set_remove_all_labels(!flags.labels.empty());
-  absl::Status valid = flags.resources.WithoutZeros().FillIn(patch.mutable_resources());
-  LabelMap labels;
-  valid.Update(OfFlag("--label", AddLabels(flags.labels, &labels)));
-  if (!valid.ok()) return valid;
-  const absl::StatusOr<bool> supports_patches = SupportsPatches(context);
-  if (!supports_patches.ok()) return supports_patches.status();
-  return RetryOnConflict(context, [&]() -> absl::Status {
-    const auto found = FindVm(flags, context);
-    if (!found.ok()) return found.status();
-    v1::UpdateReport report;
-    if (patch.remove_all_labels()) {
-      *patch.mutable_labels() = labels;
-      absl::Status kept = KeepOwnerLabel(found->vm().labels(), *patch.mutable_labels());
-      if (!kept.ok()) return kept;
-      ReportRemovedLabels(found->vm().labels(), patch.labels(), &report);
-      patch.set_if_version(found->vm().version());  // so that the report is exact
-    }
-    const absl::Status sent =
-        *supports_patches ? ChangeSpec(patch, flags, context, &report)
-                          : ChangeSpec(ToUpdate(patch, found->vm()), flags, context, &report);
-    return sent.ok() ? PrintVmUpdate(report, flags, context) : sent;
-  });
+  PrintLine(context.json() ? ToJson(report) : summary);
 }
 
 void AddRemovals(const VmSetFlags& flags, v1::PatchVmRequest* patch) {
@@ -263,8 +222,9 @@ absl::Status SetVm(const VmSetFlags& flags, const CommandContext& context) {
   const auto attempt = [&] { return Send(*patch, flags, context, &report); };
   const ExtraWrites::Patch send = [&] { return RetryOnConflict(context, attempt); };
   const auto change = [&] {
-    const absl::Status sent = writes.SendAfter(has_patch ? send : nullptr);
-    return sent.ok() ? PrintVmUpdate(report, flags.vm, context) : sent;
+    absl::Status sent = writes.SendAfter(has_patch ? send : nullptr);
+    if (sent.ok()) PrintVmUpdate(report, flags.vm, context);
+    return sent;
   };
   if (patch->groups().empty() && patch->remove_groups().empty()) return change();
   return WarnOfViolations(context, flags.vm.tenant, change);
@@ -328,21 +288,6 @@ void AddVmSet(CLI::App& vm, CommandContext& context) {
   Targets targets = flags->vm.AsTargets();
   targets.check = [flags, &context] { return MakeExtraWrites(*flags, context).Check(); };
   RunForEach(set, flags, context, SetVm, targets);
-}
-
-void AddVmUpdate(CLI::App& vm, CommandContext& context) {
-  auto flags = std::make_shared<VmFlags>();
-  CLI::App& update = *vm.add_subcommand("update", "Resize a VM in place or replace its labels");
-
-  flags->AddTenant(update);
-  flags->resources.AddTo(update, ResourceFlags::Asked::kIfWanted);
-  AddList(update, "--label", flags->labels,
-          "VM label, KEY=VALUE; replaces all existing labels. Repeatable");
-  update.footer(
-      "Omitted sizes are unchanged. Removed labels are reported.\n\n"
-      "Example:\n"
-      "  blixardctl vm update web-1 --memory-gib 8");
-  RunForEach(update, flags, context, UpdateVm, flags->AsTargets());
 }
 
 }  // namespace blixard::rpc
