@@ -16,6 +16,13 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Cluster {{ $labels.job }} has no leader: writes are unavailable"
+      - alert: BlixardAwaitsUpgrade
+        # A follower may only be replaying an old log.
+        expr: max by (job) (blixard_awaits_upgrade == 1 and blixard_is_leader == 1)
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "Cluster {{ $labels.job }} refuses writes until its data is upgraded; see blixardctl cluster health"
       - alert: BlixardPeerSilent
         expr: min by (job, peer) (blixard_peer_active) == 0
         for: 2m

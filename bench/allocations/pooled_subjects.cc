@@ -77,6 +77,7 @@ class Leader {
     request_.clear();
     scheduler::EncodeRequest({.op = op,
                               .id = {.client_id = 7, .sequence = ++sequence_},
+                              .terms = {.answered_through = {sequence_ - 1}, .repeat_seconds = 30},
                               .name = name,
                               .resources = resources},
                              &request_);

@@ -41,6 +41,7 @@ class Leader {
     request_.clear();
     scheduler::EncodeRequest({.op = op,
                               .id = {.client_id = 1, .sequence = ++index_},
+                              .terms = {.answered_through = {index_ - 1}, .repeat_seconds = 30},
                               .name = name,
                               .resources = resources},
                              &request_);

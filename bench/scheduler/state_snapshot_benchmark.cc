@@ -3,6 +3,7 @@
 #include <benchmark/benchmark.h>
 #include <glog/logging.h>
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -19,19 +20,18 @@
 #include "raft/runtime/repeat_terms.h"
 #include "raft/runtime/snapshot_stream.h"
 #include "raft/runtime/state_machine.h"
-#include "scheduler/replicated/format/command.h"
-#include "scheduler/replicated/legacy/command_codec.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/leader/placement_planner.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
-#include "scheduler/replicated/store/request_table.h"
 
 namespace blixard::bench {
 namespace {
 
-using scheduler::Command;
-using scheduler::CommandOp;
 using scheduler::PlacementStateMachine;
+using scheduler::RequestOp;
 
 constexpr size_t kVmsPerNode = 50;
+constexpr uint64_t kRememberedRequests = 262'144;
 
 class NoOutcomes : public raft::OutcomeSink {
  public:
@@ -78,30 +78,29 @@ class StringSource : public raft::SnapshotSource {
 
 // Who asks decides what is remembered of their requests.
 enum class Clients {
-  kOfOldGroup,  // below feature level 1
-  kSilent,      // as many are remembered: those of the last 2 minutes
-  kWithTerms,   // what was answered is forgotten
+  kSilent,     // the requests of the last 2 minutes are remembered
+  kWithTerms,  // what was answered is forgotten
 };
 
 // A cluster full of VMs, which remembers as many requests as it may.
 class Cluster {
  public:
   explicit Cluster(size_t vms, Clients clients = Clients::kSilent) : vms_(vms), clients_(clients) {
-    if (clients != Clients::kOfOldGroup)
-      machine_.SetLevel({.raft = 1, .state_machine = scheduler::kNewestLevel});
+    planner_.BeginTerm({1});
     for (size_t node = 0; node * kVmsPerNode < vms; ++node) {
-      Apply({.op = CommandOp::kRegisterNode,
+      Apply({.op = RequestOp::kRegisterNode,
              .name = Name("node-", node),
-             .resources = {.vcpu_milli = 1'000'000, .memory_mib = 1'000'000, .disk_gib = 100'000}});
+             .resources = {
+                 .vcpu_milli = 100 * kVmsPerNode, .memory_mib = 1'000'000, .disk_gib = 100'000}});
     }
     for (size_t vm = 0; vm < vms; ++vm) Create(vm);
-    while (index_ < scheduler::kRequestTableBound) Churn();
+    while (index_ < kRememberedRequests) Churn();
   }
 
   // Replaces a VM by another one, all over the table.
   void Churn() {
     const size_t vm = (churned_++ * 7919) % vms_;
-    Apply({.op = CommandOp::kDeleteVm, .name = Name("vm-", vm)});
+    Apply({.op = RequestOp::kDeleteVm, .name = Name("vm-", vm)});
     Create(vm);
   }
 
@@ -115,38 +114,37 @@ class Cluster {
   }
 
   void Create(size_t vm) {
-    const size_t node = vm / kVmsPerNode + 1;
-    Apply({.op = CommandOp::kCreateVm,
+    Apply({.op = RequestOp::kCreateVm,
            .name = Name("vm-", vm),
-           .resources = {.vcpu_milli = 100, .memory_mib = 100, .disk_gib = 1},
-           .node = scheduler::NodeId{static_cast<uint32_t>(node)},
-           .registration = scheduler::RegistrationId{node}});
+           .resources = {.vcpu_milli = 100, .memory_mib = 100, .disk_gib = 1}});
   }
 
-  void Apply(Command command) {
-    command.request_id = {.client_id = 1, .sequence = ++index_};
-    memory::Buffer payload = memory::BufferPool::Default().Acquire(256).value();
-    if (clients_ == Clients::kOfOldGroup) {
-      scheduler::CommandWriter(payload).Append(command);
-    } else {
-      constexpr uint64_t kRequestsPerSecond =
-          scheduler::kRequestTableBound / raft::kSilentRepeatSeconds;
-      if (clients_ == Clients::kWithTerms) {
-        command.terms = {.answered_through = {index_ > 100 ? index_ - 100 : 0},
-                         .repeat_seconds = 30};
-      }
-      scheduler::CommandWriter(payload, raft::LogTime{index_ / kRequestsPerSecond}).Append(command);
+  raft::LogClock::TimePoint Now() const {
+    constexpr uint64_t kRequestsPerSecond = kRememberedRequests / raft::kSilentRepeatSeconds;
+    return raft::LogClock::TimePoint(std::chrono::seconds(index_ / kRequestsPerSecond));
+  }
+
+  void Apply(scheduler::Request request) {
+    request.id = {.client_id = 1, .sequence = ++index_};
+    if (clients_ == Clients::kWithTerms) {
+      request.terms = {.answered_through = {index_ > 100 ? index_ - 100 : 0}, .repeat_seconds = 30};
     }
+    request_.clear();
+    scheduler::EncodeRequest(request, &request_);
+    memory::Buffer payload = memory::BufferPool::Default().Acquire(1024).value();
+    planner_.Plan({index_}, {request_}, payload);
     machine_.Apply({.term = {1}, .index = {index_}}, payload.view(), outcomes_);
   }
 
   const size_t vms_;
   const Clients clients_;
   PlacementStateMachine machine_{{.checkpoint_interval = 1 << 20}};
+  scheduler::PlacementPlanner planner_{machine_, {.clock = [this] { return Now(); }}};
   NoOutcomes outcomes_;
   uint64_t index_ = 0;
   uint64_t churned_ = 0;
   std::string name_;
+  std::string request_;
 };
 
 // One for all benchmarks of a size: it takes long to make.
@@ -207,7 +205,7 @@ void BM_ChurnBesideView(benchmark::State& state) {
 }
 BENCHMARK(BM_ChurnBesideView)->Args({50'000, 0})->Args({50'000, 10'000})->Args({50'000, 100});
 
-// Two commands each: what applying costs by who asks.
+// Two commands each: what planning and applying cost by who asks.
 void BM_Churn(benchmark::State& state) {
   static std::map<int64_t, Cluster> clusters;
   Cluster& cluster =
@@ -215,7 +213,7 @@ void BM_Churn(benchmark::State& state) {
           .first->second;
   for (auto _ : state) cluster.Churn();
 }
-BENCHMARK(BM_Churn)->DenseRange(0, 2);
+BENCHMARK(BM_Churn)->DenseRange(0, 1);
 
 const bool rows =
     Promise({{.subject = "freeze 50,000 VMs, 1,000 nodes and 262,144 requests",
@@ -229,9 +227,8 @@ const bool rows =
              {.subject = "delete + create, new snapshot every 100",
               .benchmark = "BM_ChurnBesideView/50000/100"},
              {.subject = "delete + create, default retry window",
-              .benchmark = "BM_Churn/1",
-              .peers = {{.name = "with answered_through", .benchmark = "BM_Churn/2"},
-                        {.name = "below feature level 1", .benchmark = "BM_Churn/0"}}},
+              .benchmark = "BM_Churn/0",
+              .peers = {{.name = "with answered_through", .benchmark = "BM_Churn/1"}}},
              {.subject = "restore a state of 50,000 VMs", .benchmark = "BM_RestoreState/50000"}});
 
 }  // namespace

@@ -103,12 +103,20 @@ void AddStalls(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth
   }
 }
 
+void AddWaitingUpgrade(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
+  for (const v1::ReplicaStatus& replica : replicas) {
+    if (replica.role() != v1::ROLE_LEADER || !replica.awaits_upgrade()) continue;
+    const std::string& holders = replica.level_holders();
+    health.add_troubles(
+        fmt::format("writes and failover wait until the stored data is upgraded{}{}",
+                    holders.empty() ? "" : ", but ", holders));
+  }
+}
+
 void AddOverloads(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
   for (const v1::ReplicaStatus& replica : replicas) {
     if (replica.overload().empty()) continue;
-    // A follower that knows the leader tells it, from feature level 5.
-    const bool pauses = replica.leader_id() == replica.replica_id() ||
-                        (replica.leader_id() != 0 && replica.state_machine_level() >= 5);
+    const bool pauses = replica.leader_id() != 0;  // a follower tells the leader
     health.add_troubles(fmt::format("replica {}: overloaded{}: {}", replica.replica_id(),
                                     pauses ? ", so automatic fencing is paused" : "",
                                     replica.overload()));
@@ -251,6 +259,7 @@ v1::ClusterHealth HealthOf(const v1::ClusterStatus& status,
     AddFollowers(*leader, status, replicas, health);
   }
   for (std::string& trouble : FindTroubles(status)) health.add_troubles(std::move(trouble));
+  AddWaitingUpgrade(replicas, health);
   AddStalls(replicas, health);
   AddSelfChecks(replicas, health);
   AddOverloads(replicas, health);

@@ -109,7 +109,8 @@ GrpcServerOptions ReplicaServer::Parts::ServerOptions(const std::string& listen)
           access->Check(head.path(), origin.certificate, head.Find("authorization"));
       if (allowed.ok()) return allowed;
       if (auditor.has_value()) auditor->RecordDenied(origin, head, allowed);
-      return admission->Deny(origin, head, allowed);
+      admission->RecordExpiredAgent(origin, head);
+      return allowed;
     };
     server_options.hooks.recheck_access = [this](const CallContext& call) {
       return admission->Recheck(call);

@@ -92,7 +92,7 @@ void ReplicaServer::Parts::CheckLeader(const v1::ReplicaStatus& self,
 void ReplicaServer::Parts::PollStatus() {
   raft::ReplicaStatus status = Status();
   self_check->ObservePeers(status.node, std::chrono::steady_clock::now());
-  health->Update(HealthOf(status, self_check->Results().read));
+  health->Update(HealthOf(status, self_check->Results().read, state_machine.Summary()));
   log->Update(std::move(status));
   self_check->ObserveFiles(ReloadCredentials(options.tls, FileWatch::Reload::kIfDue));
   ObserveCertificates();

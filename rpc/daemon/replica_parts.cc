@@ -91,7 +91,8 @@ void ReplicaServer::Parts::CreateServices(const std::string& listen) {
   cluster_service.emplace(
       replica, state_machine, find_leader, raft::WalOptions().segment_bytes, is_open, *admission,
       [this] { return transport->ConnectionErrors(); }, &*self_check);
-  membership_service.emplace(replica, *forwarder, find_address, *admission, &*self_check);
+  membership_service.emplace(replica, state_machine, *forwarder, find_address, *admission,
+                             &*self_check);
   backup_service.emplace(replica, state_machine, *admission);
   peer_service.emplace(
       options.cluster, options.id, replica,

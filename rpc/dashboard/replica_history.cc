@@ -88,6 +88,8 @@ void AddProblems(const Poll& poll, uint64_t id, Overview& overview) {
   if (progress != nullptr && !progress->active()) add("is unreachable from the leader.");
   if (!replica->failure().empty()) add("has failed: ", replica->failure());
   if (!replica->stall().empty()) add("is stalled: ", replica->stall());
+  if (replica->role() == v1::ROLE_LEADER && replica->awaits_upgrade())
+    add("refuses writes until the stored data is upgraded: ", replica->level_holders());
   if (replica->lost_data()) add("has lost acknowledged log entries.");
   if (replica->disk().free_bytes() < replica->disk().reserve_bytes()) {
     add("has less free disk space than its reserve.");

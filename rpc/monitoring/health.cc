@@ -13,11 +13,12 @@ absl::Status CanRead(const raft::ReplicaStatus& status, const absl::Status& read
   return absl::UnavailableError("no leader is known");
 }
 
-absl::Status CanWrite(const raft::ReplicaStatus& status) {
+absl::Status CanWrite(const raft::ReplicaStatus& status, const scheduler::StateSummary& state) {
   if (status.node.leader != status.node.id) {
     return absl::FailedPreconditionError(
         absl::StrCat("replica ", static_cast<uint64_t>(status.node.leader), " is the leader"));
   }
+  if (state.awaits_members) return absl::UnavailableError("the stored data awaits its upgrade");
   if (!status.space.low()) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat("low disk space: ", status.space.free_bytes,
                                                    " bytes free, ", status.space.wanted_bytes,
@@ -26,14 +27,15 @@ absl::Status CanWrite(const raft::ReplicaStatus& status) {
 
 }  // namespace
 
-Health HealthOf(const raft::ReplicaStatus& status, const absl::Status& read) {
+Health HealthOf(const raft::ReplicaStatus& status, const absl::Status& read,
+                const scheduler::StateSummary& state) {
   Health health;
   health.runs = status.failure;
   if (!status.stall.empty()) {
     health.runs.Update(absl::UnavailableError(absl::StrCat("stalled: ", status.stall)));
   }
   health.reads = health.runs.ok() ? CanRead(status, read) : health.runs;
-  health.writes = health.reads.ok() ? CanWrite(status) : health.reads;
+  health.writes = health.reads.ok() ? CanWrite(status, state) : health.reads;
   return health;
 }
 

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "raft/runtime/replica_status.h"
 #include "rpc/net/certificates.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 
@@ -17,7 +18,7 @@ namespace blixard::rpc {
 struct Health {
   absl::Status runs;    // its disk and state are sound, and it is not stalled
   absl::Status reads;   // a linearizable read has also just succeeded
-  absl::Status writes;  // it also leads, and its disk has room
+  absl::Status writes;  // it also leads, its disk has room, and no upgrade waits
 };
 
 // What a replica has measured beyond its Raft status (rpc/service/self_check.h).
@@ -34,7 +35,8 @@ struct SelfCheckResults {
 };
 
 // `read` is SelfCheckResults::read.
-Health HealthOf(const raft::ReplicaStatus& status, const absl::Status& read);
+Health HealthOf(const raft::ReplicaStatus& status, const absl::Status& read,
+                const scheduler::StateSummary& state);
 
 }  // namespace blixard::rpc
 

@@ -86,7 +86,8 @@ HttpAnswer Pages::Answer(const HttpRequest& request, Clock::time_point now) {
 HttpAnswer Pages::ShowHealth(Clock::time_point now) const {
   const std::shared_ptr<const Shown> shown = Latest();
   if (shown == nullptr) return {.text = "runs: yes\n"};  // it starts
-  absl::Status runs = HealthOf(shown->reading.replica, shown->reading.checks.read).runs;
+  absl::Status runs =
+      HealthOf(shown->reading.replica, shown->reading.checks.read, shown->reading.state).runs;
   runs.Update(CheckAge(now - shown->taken_at, kAliveWithin));
   return {.status = runs.ok() ? 200u : 503u, .text = Line("runs", runs)};
 }
@@ -103,8 +104,9 @@ Health Pages::CurrentHealth(Clock::time_point now) const {
   } else {
     ready.Update(CheckAge(now - shown->taken_at, kReadyWithin));
   }
-  return ready.ok() ? HealthOf(shown->reading.replica, shown->reading.checks.read)
-                    : Health{ready, ready, ready};
+  return ready.ok()
+             ? HealthOf(shown->reading.replica, shown->reading.checks.read, shown->reading.state)
+             : Health{ready, ready, ready};
 }
 
 HttpAnswer Pages::ShowReadiness(For what, Clock::time_point now) const {

@@ -51,6 +51,9 @@ void AddLeadership(const Reading& reading, MetricFamilies& all) {
                           Number(reading.replica.counters.elections)));
   all.push_back(GaugeOf({"blixard_lost_data", "1 if this replica lost acknowledged log entries"},
                         node.lost_data ? 1 : 0));
+  all.push_back(GaugeOf({"blixard_awaits_upgrade",
+                         "1 while writes wait for the upgrade of an earlier release's data"},
+                        reading.state.awaits_members ? 1 : 0));
   all.push_back(
       GaugeOf({"blixard_stalled", "1 while a log write, plan or apply exceeds the stall timeout"},
               reading.replica.stall.empty() ? 0 : 1));
@@ -324,7 +327,7 @@ void AddServerLoad(const ServerLoad& load, MetricFamilies& all) {
 void AddChecks(const Reading& reading, MetricFamilies& all) {
   const SelfCheckResults& checks = reading.checks;
   all.push_back(GaugeOf({"blixard_ready", "1 if a linearizable read has just succeeded here"},
-                        Number(HealthOf(reading.replica, checks.read).reads.ok())));
+                        Number(HealthOf(reading.replica, checks.read, reading.state).reads.ok())));
   all.push_back(GaugeOf({"blixard_reload_failing_files",
                          "Certificate, CA, CRL and token files that are not in force"},
                         Number(checks.reload_errors.size())));

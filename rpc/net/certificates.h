@@ -12,7 +12,7 @@
 
 namespace blixard::rpc {
 
-// Starts every error about the certificate of an open connection, also in version 0.2.0.
+// Starts every error about the certificate of an open connection.
 inline constexpr char kChainErrorPrefix[] = "the certificate chain of this connection ";
 
 // A chain that a handshake has verified. Thread-safe.

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "rpc/service/apply_requests.h"
 #include "rpc/service/change_requests.h"
 #include "rpc/service/lifecycle_status.h"
 #include "scheduler/model/cpu_features.h"
@@ -72,10 +71,6 @@ absl::Status TranslateSubmission(const Message& message, LifecycleWrite& write) 
   v1::PlaceVmsRequest batch;
   *batch.mutable_vms() = message.vms();
   if (message.has_like()) *batch.mutable_like() = message.like();
-  if (!MaySetOwner(message)) {
-    for (v1::NewVm& vm : *batch.mutable_vms()) vm.mutable_labels()->erase(scheduler::kOwnerLabel);
-    if (batch.has_like()) batch.mutable_like()->mutable_labels()->erase(scheduler::kOwnerLabel);
-  }
   return EncodeBatch(batch, *submit.mutable_batch());
 }
 

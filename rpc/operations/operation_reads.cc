@@ -126,14 +126,13 @@ void DescribeReserve(const scheduler::Fleet& fleet, v1::GetSettingsResponse& res
 }
 
 void AddPolicy(const ClusterState& state, const stored::Policy& policy,
-               const v1::ListPoliciesRequest& request, v1::ListPoliciesResponse& response) {
+               v1::ListPoliciesResponse& response) {
   if (policy.kind() == stored::Policy::GROUP) {
     const scheduler::GroupName group = scheduler::SplitGroupName(policy.name());
     v1::DisruptionBudget& budget = *response.add_budgets();
     budget.set_group(std::string(group.name));
     budget.set_tenant(std::string(group.tenant));
     budget.set_max_unavailable(policy.max_unavailable());
-    if (!request.with_versions()) return;
     if (!policy.set_by().empty()) budget.set_set_by(ValidText(policy.set_by()));
     budget.set_version(scheduler::RecordVersion(policy));
     return;
@@ -141,7 +140,7 @@ void AddPolicy(const ClusterState& state, const stored::Policy& policy,
   const stored::Policy effective = state.lifecycle().TenantPolicy(policy.name());
   v1::TenantLimits& limits = *response.add_limits();
   limits.set_tenant(policy.name().empty() ? std::string(scheduler::kDefaultTenant) : policy.name());
-  if (request.with_versions()) limits.set_version(scheduler::RecordVersion(policy));
+  limits.set_version(scheduler::RecordVersion(policy));
   limits.set_max_priority(effective.max_priority());
   limits.set_max_pending(effective.max_pending());
 }
@@ -288,7 +287,7 @@ absl::Status ReadState(const ClusterState& state, const v1::ListPendingVmsReques
 absl::Status ReadState(const ClusterState& state, const v1::ListPoliciesRequest& request,
                        v1::ListPoliciesResponse& response) {
   const auto add = [&](const stored::Record& record) -> size_t {
-    AddPolicy(state, record.policy(), request, response);
+    AddPolicy(state, record.policy(), response);
     return 1;
   };
   response.set_next_page_token(ScanPage(state, RecordKind::kPolicy, request.page_token(), add));

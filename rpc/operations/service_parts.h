@@ -25,7 +25,7 @@ struct ServiceParts {
   PlacementCalls& calls;
   const SelfCheck& self_check;
 
-  RequestGate gate() const { return {admission, forwarder, planner.applied()}; }
+  RequestGate gate() const { return {admission, forwarder}; }
   ReadQueue::Confirm confirm_read() const {
     return std::bind_front(&raft::Replica::Read, &replica);
   }

@@ -67,20 +67,6 @@ grpc::Status Admission::Admit(CallContext& call) {
   return RefusedStatus(client, decision);
 }
 
-// Only this replica's token file may lack the token, and agents of 0.3.0 leave a replica only when
-// it is unavailable. An untrusted certificate ends the connection, which has the same effect.
-grpc::Status Admission::Deny(const CallOrigin& origin, const RequestHead& head,
-                             const grpc::Status& denial) {
-  RecordExpiredAgent(origin, head);
-  const bool needs_lease =
-      head.path() == "/blixard.v1.Nodes/Heartbeat" || head.path() == "/blixard.v1.Nodes/JoinNode";
-  if (!needs_lease || denial.error_code() != grpc::StatusCode::UNAUTHENTICATED ||
-      head.Find("authorization").empty() || !origin.forwarded_by.empty() ||
-      !agents_.CountDenial(origin.address))
-    return denial;
-  return {grpc::StatusCode::UNAVAILABLE, denial.error_message() + "; try another replica"};
-}
-
 std::optional<CallerView> Admission::FindExpiredCaller(const CallOrigin& origin,
                                                        const RequestHead& head) const {
   if (access_ == nullptr) return std::nullopt;
@@ -90,7 +76,6 @@ std::optional<CallerView> Admission::FindExpiredCaller(const CallOrigin& origin,
   return *std::move(caller);
 }
 
-// An agent whose certificate has only expired is alive.
 void Admission::RecordExpiredAgent(const CallOrigin& origin, const RequestHead& head) {
   if (!IsAgentMethod(head.path())) return;
   const std::optional<CallerView> caller = FindExpiredCaller(origin, head);

@@ -49,15 +49,13 @@ class Admission {
   LoadMeter& load() { return load_; }
   AgentTable& agents() { return agents_; }
 
-  // Call it when Access::Check has failed with `denial`. Returns the status for the caller, which
-  // is UNAVAILABLE for an agent that should try another replica.
-  grpc::Status Deny(const CallOrigin& origin, const RequestHead& head, const grpc::Status& denial);
+  // Call it when Access::Check has failed. An agent whose certificate has only expired is alive.
+  void RecordExpiredAgent(const CallOrigin& origin, const RequestHead& head);
 
  private:
   // For a rejected caller: who it is, if it would be admitted but for its certificate's dates.
   std::optional<CallerView> FindExpiredCaller(const CallOrigin& origin,
                                               const RequestHead& head) const;
-  void RecordExpiredAgent(const CallOrigin& origin, const RequestHead& head);
   absl::StatusOr<CallerView> Authorize(const CallContext& call) const;
 
   const Access* const access_;

@@ -15,14 +15,6 @@ AgentTable::Refusals AgentTable::TakeRefusals() {
   return std::exchange(refusals_, {});
 }
 
-bool AgentTable::CountDenial(const std::string& address) {
-  const std::lock_guard lock(mutex_);
-  if (denials_.size() == kMaxAgents) denials_.clear();  // most are of closed connections
-  if (++denials_[address] < 3) return false;
-  denials_.erase(address);
-  return true;
-}
-
 void AgentTable::RecordHeartbeat(absl::string_view node, absl::Time certificate_expiry,
                                  Clock::time_point now) {
   const std::lock_guard lock(mutex_);

@@ -28,9 +28,6 @@ class AgentTable {
   void RecordRefusal(absl::string_view node, const char* reason);
   Refusals TakeRefusals();
 
-  // Returns true for every third denial at `address`, which names one connection.
-  bool CountDenial(const std::string& address);
-
   void RecordHeartbeat(absl::string_view node, absl::Time certificate_expiry,
                        Clock::time_point now);
 
@@ -46,7 +43,6 @@ class AgentTable {
   std::mutex mutex_;
   // Guarded by mutex_.
   Refusals refusals_;
-  absl::flat_hash_map<std::string, int> denials_;  // at most kMaxAgents
   absl::flat_hash_map<std::string, Agent> agents_;
 };
 

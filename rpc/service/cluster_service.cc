@@ -69,7 +69,6 @@ void FillIn(const raft::NodeStatus& node, v1::ReplicaStatus* response) {
   response->set_lost_data(node.lost_data);
   response->set_group_identity(static_cast<uint64_t>(node.origin));
   response->set_raft_level(node.configuration.feature_level.raft);
-  response->set_state_machine_level(node.configuration.feature_level.state_machine);
   FillIn(node.configuration, response->mutable_members());
   for (const raft::PeerStatus& peer : node.peers) FillIn(peer, response->add_peers());
 }
@@ -116,6 +115,7 @@ void FillIn(const scheduler::StateSummary& summary, v1::ReplicaStatus* response)
   scheduler::AppendDigest(summary.digest, *response->mutable_state_digest());
   response->set_nodes(summary.nodes);
   response->set_vms(summary.vms);
+  response->set_awaits_upgrade(summary.awaits_members);
 }
 
 // Peers poll 65 of these every few seconds, so it reuses the capacity of a cleared message.
@@ -182,7 +182,10 @@ void ClusterService::Describe(const raft::ReplicaStatus& status,
     const auto error = status.snapshot_errors.find(raft::ReplicaId{peer.replica_id()});
     if (error != status.snapshot_errors.end()) peer.set_snapshot_error(ValidText(error->second));
   }
-  response->set_level_holders(DescribeLevelHolders(status.node));
+  const uint32_t level =
+      std::max(status.node.configuration.feature_level.state_machine, state_.level());
+  response->set_state_machine_level(level);
+  response->set_level_holders(DescribeLevelHolders(status.node, level));
   response->set_applied_index(status.applied.value);
   FillIn(status.counters, response->mutable_counters());
   FillIn(state_.Summary(), response);

@@ -11,7 +11,6 @@
 namespace blixard::rpc {
 namespace {
 
-// An older leader rejects every attempt.
 constexpr std::chrono::milliseconds kMaxStreamBackoff = std::chrono::seconds(10);
 // No call overtakes another on the stream, and only one window of this size passes per round trip.
 constexpr size_t kMaxBacklogBytes = size_t{256} << 10;

@@ -4,12 +4,9 @@
 
 #include <string>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "rpc/client/handshake_probe.h"
-#include "rpc/net/certificates.h"
 #include "rpc/service/access.h"
-#include "rpc/service/forwarded_call.h"
 #include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
@@ -18,13 +15,6 @@ namespace {
 constexpr char kNoLeaderMessage[] =
     "there is no leader, or leadership is changing; the request was not executed, retry it";
 constexpr char kNotExecutedPrefix[] = "the request was not executed, retry it; ";
-
-// Under TLS, released versions deny an unknown method instead of responding UNIMPLEMENTED.
-bool IsForwardingUnsupported(const grpc::Status& status) {
-  return status.error_code() == grpc::StatusCode::UNIMPLEMENTED ||
-         (status.error_code() == grpc::StatusCode::PERMISSION_DENIED &&
-          absl::StartsWith(status.error_message(), kForwardPath));
-}
 
 // gRPC itself produces these codes when the transport fails (statuscodes.md).
 bool IsOutcomeUnknown(const grpc::Status& status) {
@@ -45,15 +35,7 @@ bool IsOutcomeUnknown(const grpc::Status& status) {
 
 grpc::Status NoLeaderStatus() { return NotExecutedStatus(kNoLeaderMessage); }
 
-bool IsHopRejected(const grpc::Status& status) {
-  if (FindReason(status) == kNotAReplicaReason) return true;
-  // Up to version 0.3.0, only the words tell.
-  const bool is_denied = status.error_code() == grpc::StatusCode::PERMISSION_DENIED ||
-                         status.error_code() == grpc::StatusCode::UNAUTHENTICATED;
-  return is_denied && (absl::StartsWith(status.error_message(), kChainErrorPrefix) ||
-                       absl::StartsWith(status.error_message(),
-                                        absl::StrCat(kForwardPath, " requires the role")));
-}
+bool IsHopRejected(const grpc::Status& status) { return FindReason(status) == kNotAReplicaReason; }
 
 grpc::Status ClientStatus(const grpc::Status& status, const v1::NotLeader& leader,
                           CallContext& call) {
@@ -75,7 +57,6 @@ grpc::Status ClientStatus(const grpc::Status& status, const v1::NotLeader& leade
                                           leader.leader_id(), ": ", status.error_message()));
   }
   if (IsNotExecuted(status)) return status;
-  if (IsForwardingUnsupported(status)) return NotLeaderStatus(leader);
   if (FindNotLeader(status).has_value()) return NoLeaderStatus();
   if (IsOutcomeUnknown(status)) {
     return {grpc::StatusCode::UNAVAILABLE,

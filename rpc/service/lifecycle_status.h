@@ -64,7 +64,7 @@ inline absl::string_view NodeNameOf(const scheduler::StateChange& change) {
 // Sets `node_state` if the state of the VM's node means that `observed` may be outdated.
 void AddNodeState(v1::NodeStatus::State state, v1::VmStatus& status);
 
-// Set `status` of the VM or node that the message names. They do nothing below feature level 4.
+// Set `status` of the VM or node that the message names.
 void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm);
 void AddStatus(const scheduler::ClusterState& state, v1::Node& node);
 // Add templates and CPU features. Listings leave these out, since they could exceed the size of a

@@ -121,7 +121,7 @@ void MembershipService::Describe(const raft::ReplicaStatus& status,
   const NodeStatus& now = status.node;
   const SelfCheckResults checks =
       self_check_ != nullptr ? self_check_->Results() : SelfCheckResults();
-  response->set_level_holders(DescribeLevelHolders(now));
+  response->set_level_holders(DescribeLevelHolders(now, state_.level()));
   response->set_leader_id(static_cast<uint64_t>(now.id));
   response->set_term(now.term.value);
   response->set_last_index(now.last_index.value);

@@ -16,6 +16,7 @@
 #include "rpc/service/admission.h"
 #include "rpc/service/forwarder.h"
 #include "rpc/service/self_check.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 
@@ -25,10 +26,11 @@ namespace blixard::rpc {
 class MembershipService {
  public:
   // `find_address` says where a member is reached: empty = not known.
-  MembershipService(raft::Replica& replica, Forwarder& forwarder,
-                    std::function<std::string(raft::ReplicaId)> find_address, Admission& admission,
-                    const SelfCheck* self_check = nullptr)
+  MembershipService(raft::Replica& replica, const scheduler::PlacementStateMachine& state,
+                    Forwarder& forwarder, std::function<std::string(raft::ReplicaId)> find_address,
+                    Admission& admission, const SelfCheck* self_check = nullptr)
       : replica_(replica),
+        state_(state),
         forwarder_(forwarder),
         find_address_(std::move(find_address)),
         admission_(admission),
@@ -50,6 +52,7 @@ class MembershipService {
                                                const v1::AddMemberRequest& request) const;
 
   raft::Replica& replica_;
+  const scheduler::PlacementStateMachine& state_;
   Forwarder& forwarder_;
   const std::function<std::string(raft::ReplicaId)> find_address_;
   Admission& admission_;

@@ -5,11 +5,9 @@
 
 #include "absl/status/status.h"
 #include "rpc/client/field_levels.h"
-#include "rpc/service/apply_requests.h"
 #include "rpc/service/change_requests.h"
 #include "rpc/service/specs.h"
 #include "rpc/service/write_head.h"
-#include "scheduler/replicated/format/manifest_owner.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
 
@@ -37,7 +35,6 @@ absl::Status Convert(const v1::RegisterNodeRequest& message, std::string& body,
   scheduler::NodeSpec node = {.name = message.name(), .capacity = request.resources};
   if (absl::Status valid = CheckTraits(message.traits()); !valid.ok()) return valid;
   TakeTraits(message.traits(), node);
-  if (!MaySetOwner(message)) std::erase_if(node.labels, scheduler::IsOwnerLabel);
   absl::Status status = AppendTraits(node, body);
   request.body = body;
   return status;
@@ -78,7 +75,7 @@ absl::Status Convert(const v1::UpdateNodeRequest& message, std::string& body,
     }
     if (absl::Status valid = AppendTraits(node, traits); !valid.ok()) return valid;
     update.traits = traits;
-    request.replace_rules.kept_traits = ComputeKeptFields(*v1::UpdateNodeRequest::descriptor());
+    request.kept_traits = ComputeKeptFields(*v1::UpdateNodeRequest::descriptor());
   }
   if (message.has_cordoned()) update.cordoned = message.cordoned();
   scheduler::EncodeNodeUpdate(update, body);

@@ -6,7 +6,6 @@
 
 #include "absl/status/status.h"
 #include "rpc/client/field_levels.h"
-#include "rpc/service/apply_requests.h"
 #include "rpc/service/change_requests.h"
 #include "rpc/service/specs.h"
 #include "rpc/service/write_head.h"
@@ -119,9 +118,8 @@ absl::Status Convert(const v1::PatchNodeRequest& message, std::string& body,
                      scheduler::Request& request) {
   request = HeadOf(scheduler::RequestOp::kPatchNode, message);
   request.name = message.name();
-  request.replace_rules.may_take_over = MayTakeOver(message);
   if (message.has_replace_traits())
-    request.replace_rules.kept_traits = ComputeKeptFields(*v1::PatchNodeRequest::descriptor());
+    request.kept_traits = ComputeKeptFields(*v1::PatchNodeRequest::descriptor());
   absl::Status status = CheckTraits(message.replace_traits());
   status.Update(CheckIndexes("failed_gpus", message.failed_gpus(), scheduler::kMaxDevices));
   status.Update(
@@ -135,7 +133,6 @@ absl::Status Convert(const v1::PatchVmRequest& message, std::string& body,
                      scheduler::Request& request) {
   request = HeadOf(scheduler::RequestOp::kPatchVm, message);
   request.name = message.name();
-  request.replace_rules.may_take_over = MayTakeOver(message);
   request.tenant = scheduler::TenantKey(message.tenant());
   absl::Status status = scheduler::EncodePatch(ToPatch(message), body);
   request.body = body;

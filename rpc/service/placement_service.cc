@@ -38,7 +38,7 @@ absl::string_view PoolOf(absl::string_view method) {
 PlacementService::PlacementService(raft::Replica& replica,
                                    const scheduler::PlacementPlanner& planner, Admission& admission,
                                    Forwarder& forwarder, std::chrono::nanoseconds watch_timeout)
-    : gate_(admission, forwarder, planner.applied()),
+    : gate_(admission, forwarder),
       forwarder_(forwarder),
       calls_(replica, planner.applied(), forwarder),
       reads_(std::bind_front(&raft::Replica::Read, &replica), planner),

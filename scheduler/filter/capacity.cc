@@ -131,7 +131,7 @@ void AddCapacityConstraints(Constraints& constraints) {
       constraints.claim().vm->local_disks) {
     return constraints.AddHard<UnsizedLocalDisk>(kReason);
   }
-  if (wanted == 0 && !constraints.claim().legacy_rules) return;
+  if (wanted == 0) return;
   constraints.AddHard<Capacity>(kReason, kFeature);
   if (wanted > constraints.context().fleet().least_physical_limit(kDimension)) {
     constraints.AddHard<PhysicalSize>(kReason, kDimension);

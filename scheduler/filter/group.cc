@@ -105,7 +105,7 @@ class UsableDomains {
     const uint32_t floor =
         rule.counts.Minimum(rule.topology ? rule.topology->domain_count() : all_nodes);
     const bool rejects_none = rule.counts.NextCountBelow(UINT32_MAX) - floor < rule.rule.max_skew;
-    if (rejects_none || (context_.claim.legacy_rules && rule.rule.required)) return floor;
+    if (rejects_none) return floor;
     if (!nodes_) nodes_ = FindNodes();
     NodeSet nodes = *nodes_;
     if (nodes.count == all_nodes) return floor;

@@ -207,7 +207,7 @@ Holding SelectParts(const Engine& engine, const Claim& claim, NodeId node) {
   const size_t row = Fleet::RowOf(node);
   Holding holding = PickFittingParts(fleet.parts(row), claim.demand);
   holding.node = node;
-  if (holding.cells != 0 && !claim.legacy_rules && claim.policy().weights.unusable > 0) {
+  if (holding.cells != 0 && claim.policy().weights.unusable > 0) {
     holding.cells =
         engine.policy_state.workload.ChooseCells(claim.demand, fleet.room(row), fleet.parts(row));
   }

@@ -227,14 +227,6 @@ void Fleet::CountDisk(NodeId node, uint32_t gib, int32_t sign) {
   NoteChange(RowOf(node));
 }
 
-void Fleet::SetLegacyEnds(bool is_legacy) {
-  if (has_legacy_ends_ == is_legacy) return;
-  has_legacy_ends_ = is_legacy;
-  for (size_t row = 0; row < rows(); ++row) {
-    if (rooms_[row].vms > 0) NoteChange(row);
-  }
-}
-
 absl::Status Fleet::LearnNames(const NodeSpec& node) {
   absl::Status status;
   for (const DeviceSpec& device : node.devices) {

@@ -236,11 +236,8 @@ class Fleet {
   // When the node is expected to become empty. Unlike busy_until, this forgets the VMs that have
   // left, and is UINT32_MAX while a VM has no expected end.
   uint32_t expected_end(size_t row) const {
-    if (has_legacy_ends_) return busy_until_[row];
     return ends_.count(row) < rooms_[row].vms ? UINT32_MAX : ends_.latest(row);
   }
-  // True makes expected_end equal busy_until, by which feature levels 0 and 1 place VMs.
-  void SetLegacyEnds(bool is_legacy);
 
   // For choosers. Row i is that of NodeId i + 1; rows() counts also those without a node.
   size_t rows() const { return rooms_.size(); }
@@ -311,7 +308,6 @@ class Fleet {
   NameNumbers others_;
   std::vector<uint32_t> busy_until_;
   EndTimes ends_;
-  bool has_legacy_ends_ = false;
   std::vector<uint32_t> numa_vms_;  // by row: the VMs that ask for cells or have some
   size_t cell_resource_nodes_ = 0;
   // Of vCPUs and memory, for the failover reserve.

@@ -81,8 +81,6 @@ struct Claim {
   // False books the node and the groups, but neither uses nor checks the tenant's quota. For the
   // second end of a migration.
   bool counts_for_tenant = true;
-  // True also rejects the nodes that Ledger::Check rejects, as a log at feature level 0 or 1 needs.
-  bool legacy_rules = false;
   // A bitmap of the rows that a search must skip; null for none. Unlike cordoned nodes, they still
   // count as domains of spread rules. Not owned.
   const std::vector<uint64_t>* excluded_rows = nullptr;
@@ -148,7 +146,6 @@ class Ledger {
     fleet_.SetCpuFeatures(node, features);
   }
   void SetFailoverReserve(uint32_t percent) { fleet_.SetFailoverReserve(percent); }
-  void SetLegacyEnds(bool is_legacy) { fleet_.SetLegacyEnds(is_legacy); }
   absl::Status SetPool(const PoolSpec& pool) { return fleet_.SetPool(pool); }
   absl::Status RemovePool(absl::string_view name) { return fleet_.RemovePool(name); }
   absl::Status RemoveNode(NodeId node);

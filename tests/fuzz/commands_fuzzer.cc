@@ -5,8 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "memory_optimization/buffer_pool.h"
-#include "raft/runtime/log_clock.h"
 #include "scheduler/replicated/format/command.h"
 #include "scheduler/replicated/format/outcome.h"
 #include "scheduler/replicated/format/request.h"
@@ -18,24 +16,21 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/scheduler/replicated/random_requests.h"
 #include "tests/scheduler/replicated/sample_commands.h"
+#include "tests/scheduler/replicated/stored_history.h"
 
 namespace blixard::fuzz {
 namespace {
 
-using scheduler::Command;
-
 void DecodeCommands(absl::string_view bytes) {
   absl::StatusOr<scheduler::CommandReader> reader = scheduler::CommandReader::Open(bytes);
   if (!reader.ok()) return;
-  memory::Buffer again = memory::BufferPool::Default().Acquire(bytes.size() + 64).value();
-  scheduler::CommandWriter writer(again, reader->time());
   while (reader->HasNext()) {
-    const absl::StatusOr<Command> command = reader->Next();
+    const absl::StatusOr<scheduler::LegacyCommand> command = reader->Next();
     if (!command.ok()) return;
-    CHECK(writer.Fits(*command)) << "a command grows";
-    writer.Append(*command);
+    scheduler::VmBatchReader batch;
+    if (command->op != scheduler::CommandOp::kPlaceVms || !batch.Open(command->body)) continue;
+    for (size_t i = 0; i < batch.size(); ++i) command->ChoiceFor(i);
   }
-  CHECK(again.view() == bytes) << "commands have two encodings";
 }
 
 void DecodeRequests(absl::string_view bytes) {
@@ -101,22 +96,10 @@ void FuzzOne(absl::string_view bytes) {
 }
 
 std::vector<std::string> Seeds() {
-  const memory::Buffer batch = scheduler::PayloadOf(
-      {scheduler::RegisterNode(1, "n1"), scheduler::CreateVm(2, "a"),
-       scheduler::CreateWithoutFit(3, "b"), scheduler::DeleteVm(4, "a"),
-       scheduler::RemoveNode(5, "n1"), Command{},
-       scheduler::CompareDigest({.index = {6}, .digest = {.high = 7, .low = 8}})});
-  memory::Buffer timed = memory::BufferPool::Default().Acquire(1024).value();
-  scheduler::CommandWriter writer(timed, raft::LogTime{9});
-  Command with_terms = scheduler::CreateVm(2, "a");
-  with_terms.terms = {.answered_through = {1}, .repeat_seconds = 30};
-  writer.Append(with_terms);
-  writer.Append(scheduler::DeleteVm(4, "a"));
-  writer.Append({.op = scheduler::CommandOp::kRefused});
   std::string request_with_terms;
   scheduler::EncodeRequest({.op = scheduler::RequestOp::kDeleteVm,
                             .id = {.client_id = 1, .sequence = 2},
-                            .terms = with_terms.terms,
+                            .terms = {.answered_through = {1}, .repeat_seconds = 30},
                             .name = "a"},
                            &request_with_terms);
   const scheduler::RecordBytes record = scheduler::EncodeRecord(
@@ -124,14 +107,18 @@ std::vector<std::string> Seeds() {
        .outcome = {.code = scheduler::OutcomeCode::kOk, .node_id = scheduler::NodeId{1}}});
   const auto outcome = scheduler::EncodeOutcome(
       {.code = scheduler::OutcomeCode::kOk, .node_id = scheduler::NodeId{1}});
-  std::vector<std::string> seeds = {std::string(batch.view()),
-                                    scheduler::RequestBytes(scheduler::RegisterNode(1, "n1")),
-                                    scheduler::RequestBytes(scheduler::CreateVm(2, "a")),
-                                    scheduler::RequestBytes(scheduler::DeleteVm(4, "a")),
-                                    std::string(timed.view()),
+  std::vector<std::string> seeds = {scheduler::RegisterNode(1, "n1"),
+                                    scheduler::CreateVm(2, "a"),
+                                    scheduler::DeleteVm(4, "a"),
+
                                     request_with_terms,
                                     std::string(record.view()),
                                     std::string(outcome.data(), outcome.size())};
+  seeds.push_back(scheduler::ReadStoredHistory("level_0").entries.front().payload);
+  for (const char* name : {"level_1", "level_1_rules"}) {
+    const scheduler::StoredHistory history = scheduler::ReadStoredHistory(name);
+    for (size_t at = 1; at < 100; at += 12) seeds.push_back(history.entries[at].payload);
+  }
   scheduler::RandomRequests requests(1, scheduler::RandomRequests::Clients::kModern);
   for (int i = 0; i < 30; ++i) {
     seeds.push_back(requests.Next());

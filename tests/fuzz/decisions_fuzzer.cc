@@ -27,7 +27,6 @@ struct Fixture : raft::OutcomeSink {
     scheduler::PlacementPlanner planner(machine);
     scheduler::RandomRequests requests(1, scheduler::RandomRequests::Clients::kModern);
     memory::Buffer payload = memory::BufferPool::Default().Acquire(1 << 16).value();
-    machine.SetLevel({.raft = 1, .state_machine = 2});
     planner.BeginTerm({1});
     for (raft::LogIndex index{1}; index < kIndex; ++index) {
       planner.Plan(index, {requests.Next()}, payload);

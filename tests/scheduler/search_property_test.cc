@@ -128,34 +128,6 @@ TEST(SearchPropertyTest, FindsANodeWheneverOneFitsAndExactPoliciesFindTheBest) {
   EXPECT_GT(refused, 1000U);
 }
 
-TEST(SearchPropertyTest, LegacyRulesChooseOnlyWhatOldReplicasAccept) {
-  size_t differences = 0;
-  ForRandomRequests(
-      [&](Engine& engine, Transaction& transaction, Claim claim) {
-        if (claim.group_count == 0) {  // a required spread over zones, where the rules differ most
-          claim.groups[claim.group_count++] = engine.ledger.groups().Find("g5").value();
-        }
-        const auto is_rejected = [&] {
-          const NodeId node = SelectNode(engine, transaction, claim);
-          return node != kNoNode && engine.ledger.Check(claim, node) != Misfit::kNone;
-        };
-        const VmSpec original = *claim.vm;
-        VmSpec vm;
-        claim.vm = &vm;
-        // Only the legacy rules count a zone that the VM excludes towards the skew.
-        for (const char* zone : {"none", "0", "1"}) {
-          vm = original;
-          vm.required.push_back({.key = "zone", .op = LabelOperator::kNotIn, .values = {zone}});
-          claim.legacy_rules = false;
-          differences += is_rejected();
-          claim.legacy_rules = true;
-          ASSERT_FALSE(is_rejected());
-        }
-      },
-      kPlainSeeds);
-  EXPECT_GT(differences, 20U);
-}
-
 TEST(SearchPropertyTest, RefusalCountsAreExact) {
   std::array<uint64_t, kMisfits> seen{};
   ForRandomRequests([&](Engine& engine, Transaction&, const Claim& claim) {

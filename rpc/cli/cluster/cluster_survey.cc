@@ -114,6 +114,7 @@ ReplicaAnswer LeaderFromMembers(const v1::ListMembersResponse& members,
   leader.set_term(members.term());
   leader.set_last_index(members.last_index());
   leader.set_level_holders(members.level_holders());
+  leader.set_awaits_upgrade(follower.awaits_upgrade());
   v1::MemberIds& ids = *leader.mutable_members();
   for (const v1::Member& member : members.members()) {
     if (member.role() == v1::MEMBER_ROLE_VOTER) ids.add_voters(member.replica_id());
@@ -165,6 +166,7 @@ ClusterSurvey SummarizeQueries(const std::vector<ReplicaQuery>& queries) {
   }
   for (const ReplicaAnswer& answer : survey.answers) {
     if (!answer.status.ok() || answer.status->level_holders().empty()) continue;
+    if (answer.status->awaits_upgrade()) continue;  // HealthOf reports that
     survey.notes.push_back(answer.status->level_holders());
   }
   return survey;

@@ -192,7 +192,7 @@ void KeepNewerAttributes(const NodeSpec& before, const Replacement& write, NodeS
   }
 }
 
-absl::Status ApplyPatch(const NodePatch& patch, const ReplaceRules& rules, uint16_t used_devices,
+absl::Status ApplyPatch(const NodePatch& patch, uint32_t kept_traits, uint16_t used_devices,
                         NodeSpec& node) {
   if (patch.replace_traits) {
     const NodeSpec before = std::exchange(node, *patch.replace_traits);
@@ -201,7 +201,7 @@ absl::Status ApplyPatch(const NodePatch& patch, const ReplaceRules& rules, uint1
     node.cordoned = node.cordoned || before.cordoned;
     const size_t cells =
         patch.cells.empty() ? patch.even_cells.value_or(node.cells.size()) : patch.cells.size();
-    KeepNewerAttributes(before, {.kept_traits = rules.kept_traits, .cells = cells}, node);
+    KeepNewerAttributes(before, {.kept_traits = kept_traits, .cells = cells}, node);
   }
   node.cordoned = patch.cordoned.value_or(node.cordoned);
   Patch(patch.labels, &Label::key, node.labels);

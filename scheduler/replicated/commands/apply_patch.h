@@ -15,7 +15,7 @@ namespace blixard::scheduler {
 
 // A write that replaces a node's attributes.
 struct Replacement {
-  uint32_t kept_traits = 0;  // as in ReplaceRules
+  uint32_t kept_traits = 0;  // as in Request
   size_t cells = 0;          // that the node has afterwards
 };
 
@@ -25,7 +25,7 @@ void KeepNewerAttributes(const NodeSpec& before, const Replacement& write, NodeS
 
 // `used_devices` has a bit for each GPU that VMs use. kFailedPrecondition: one of those would be
 // removed or get another index. kInvalidArgument: too many cells or GPUs.
-absl::Status ApplyPatch(const NodePatch& patch, const ReplaceRules& rules, uint16_t used_devices,
+absl::Status ApplyPatch(const NodePatch& patch, uint32_t kept_traits, uint16_t used_devices,
                         NodeSpec& node);
 void ApplyPatch(const VmPatch& patch, VmNeeds& needs, std::vector<Label>& labels);
 void ApplyPatch(const TenantPatch& patch, TenantQuota& quota);

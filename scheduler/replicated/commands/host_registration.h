@@ -6,7 +6,7 @@
 
 namespace blixard::scheduler {
 
-// The `tenant` of a RequestOp::kAddNode whose agent is about to join. Older leaders ignore it.
+// The `tenant` of a RequestOp::kAddNode whose agent is about to join.
 inline constexpr absl::string_view kRegisteredByAgent = "agent";
 
 }  // namespace blixard::scheduler

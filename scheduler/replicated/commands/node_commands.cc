@@ -91,12 +91,9 @@ Result UpdateNode(Editor& editor) {
     const absl::Status valid = DecodeTraits(*update->traits, node);
     if (!valid.ok()) return ResultOfUpdate(valid);
     KeepNewerAttributes(
-        before,
-        {.kept_traits = editor.request().replace_rules.kept_traits, .cells = node.cells.size()},
-        node);
+        before, {.kept_traits = editor.request().kept_traits, .cells = node.cells.size()}, node);
   }
-  if (const absl::Status owned =
-          SettleOwner(editor, {}, editor.fleet().spec(id).labels, node.labels);
+  if (const absl::Status owned = SettleOwner({}, editor.fleet().spec(id).labels, node.labels);
       !owned.ok())
     return Refuse(OutcomeCode::kBadArgument, owned.message());
   node.cordoned = update->cordoned.value_or(node.cordoned);
@@ -109,10 +106,9 @@ Result PatchNode(Editor& editor) {
   const NodeId id = editor.fleet().Find(editor.request().name);
   if (id == kNoNode) return {.code = OutcomeCode::kNotFound};
   NodeSpec node = editor.fleet().spec(id);
-  absl::Status status = ApplyPatch(*patch, editor.request().replace_rules,
+  absl::Status status = ApplyPatch(*patch, editor.request().kept_traits,
                                    UsedDevices(editor.fleet().ComputeUsage(id)), node);
-  status.Update(
-      SettleOwner(editor, OwnerChangeOf(*patch), editor.fleet().spec(id).labels, node.labels));
+  status.Update(SettleOwner(OwnerChangeOf(*patch), editor.fleet().spec(id).labels, node.labels));
   if (status.ok()) status = StoreNode(editor, id, node, patch->cordoned.value_or(false));
   return absl::IsInvalidArgument(status) ? Refuse(OutcomeCode::kBadArgument, status.message())
                                          : ResultOfUpdate(status);

@@ -1,5 +1,4 @@
 // Keeps track of the manifest that owns a node or VM, and of the one that has set a safeguard.
-// Below feature level 6, the owner is an ordinary label and safeguards have no author.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_COMMANDS_OWNERSHIP_H_
 #define BLIXARD_SCHEDULER_REPLICATED_COMMANDS_OWNERSHIP_H_
 
@@ -30,8 +29,8 @@ OwnerChange OwnerChangeOf(const auto& patch) {
 
 // Puts the owner into `after`, the labels that a write has produced, and sorts them if it changes
 // them. Only removing the label by name clears the owner. kInvalidArgument if it names another.
-absl::Status SettleOwner(const Editor& editor, const OwnerChange& change,
-                         const std::vector<Label>& before, std::vector<Label>& after);
+absl::Status SettleOwner(const OwnerChange& change, const std::vector<Label>& before,
+                         std::vector<Label>& after);
 
 // The author to record for a safeguard that the current request turns on or off.
 std::string AuthorOf(const Editor& editor, bool is_on);

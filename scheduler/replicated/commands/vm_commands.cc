@@ -311,7 +311,7 @@ Result SetVmTemplate(Editor& editor) {
       !conflict.empty())
     return Refuse(OutcomeCode::kUnsuitable, conflict);
   record.mutable_options()->set_template_name(name);
-  lifecycle::ClaimUnmarked(editor, record);
+  lifecycle::ClaimUnmarked(record);
   if (Result fits =
           CheckHost(editor, *guest, lifecycle::NeedsOf(editor.table(), {.record = &record}));
       !fits.ok())

@@ -1,4 +1,4 @@
-// A request as the deduplication table and the entries of feature levels 0 and 1 see it.
+// A request as the deduplication table sees it.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_FORMAT_COMMAND_H_
 #define BLIXARD_SCHEDULER_REPLICATED_FORMAT_COMMAND_H_
 
@@ -10,8 +10,6 @@
 #include "absl/strings/string_view.h"
 #include "raft/core/types.h"
 #include "raft/runtime/repeat_terms.h"
-#include "scheduler/model/no_fit.h"
-#include "scheduler/model/node_view.h"
 #include "scheduler/model/resources.h"
 #include "scheduler/model/types.h"
 #include "scheduler/replicated/format/request.h"
@@ -32,19 +30,13 @@ struct Checkpoint {
 struct Command {
   CommandOp op = CommandOp::kInvalid;
   RequestId request_id{};
-  raft::RepeatTerms terms{};  // of the request's client; in format 2
+  raft::RepeatTerms terms{};  // of the request's client
   absl::string_view name{};   // of the node or VM; not owned
   Resources resources{};      // capacity of the node, or what the VM wants
-  // kCreateVm, the decision: a node and its registration, or no node and why.
-  NodeId node = kNoNode;
-  RegistrationId registration = kNoRegistration;
-  NoFit no_fit{};
-  Checkpoint checkpoint{};  // kCompareDigest
   // As in the request; not owned.
   absl::string_view tenant{};
   absl::string_view body{};
-  absl::string_view decisions{};  // kPlaceVms; not owned
-  uint64_t fingerprint = 0;       // if not 0, the result of FingerprintOf
+  uint64_t fingerprint = 0;  // if not 0, the result of FingerprintOf
 
   friend bool operator==(const Command&, const Command&) = default;
 };

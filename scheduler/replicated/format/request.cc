@@ -17,8 +17,6 @@ constexpr uint8_t kConditional = 0x40;
 constexpr uint8_t kReplacing = 0x20;
 static_assert(static_cast<uint8_t>(RequestOp::kLifecycle) < kReplacing);
 
-bool HasReplaceRules(const Request& request) { return request.replace_rules != ReplaceRules{}; }
-
 size_t VariableBytes(const Request& request) {
   return request.body.size() + request.preconditions.size();
 }
@@ -89,7 +87,7 @@ absl::Status ValidateRequest(const Request& request) {
 size_t EncodedRequestBytes(const Request& request) {
   const size_t head = 1 + (request.scoped_client_id != 0 ? 8 : 0) +
                       (request.preconditions.empty() ? 0 : 4 + request.preconditions.size()) +
-                      (HasReplaceRules(request) ? 5 : 0) + 8 + 8;
+                      (request.kept_traits != 0 ? 4 : 0) + 8 + 8;
   if (HasBody(request.op)) {
     return head + TermsBytes(request.terms) + 1 + request.tenant.size() + 1 + request.name.size() +
            (HasResources(request.op) ? kResourcesBytes : 0) + 4 + request.body.size();
@@ -104,16 +102,13 @@ size_t EncodeRequest(const Request& request, absl::Span<char> out) {
   const bool is_scoped = request.scoped_client_id != 0;
   writer.Put(static_cast<uint8_t>(static_cast<uint8_t>(request.op) | (is_scoped ? kScoped : 0) |
                                   (request.preconditions.empty() ? 0 : kConditional) |
-                                  (HasReplaceRules(request) ? kReplacing : 0)));
+                                  (request.kept_traits != 0 ? kReplacing : 0)));
   if (is_scoped) writer.Put(request.scoped_client_id);
   if (!request.preconditions.empty()) {
     writer.Put(static_cast<uint32_t>(request.preconditions.size()));
     writer.PutView(request.preconditions);
   }
-  if (HasReplaceRules(request)) {
-    writer.Put(request.replace_rules.kept_traits);
-    writer.Put(static_cast<uint8_t>(request.replace_rules.may_take_over));
-  }
+  if (request.kept_traits != 0) writer.Put(request.kept_traits);
   writer.Put(request.id.client_id);
   writer.Put(request.id.sequence);
   if (HasBody(request.op)) {
@@ -145,14 +140,7 @@ absl::StatusOr<Request> DecodeRequest(absl::string_view bytes) {
   if ((op & kScoped) != 0) request.scoped_client_id = reader.Get<uint64_t>();
   if ((op & kConditional) != 0)
     request.preconditions = reader.GetView(reader.Get<uint32_t>(), "preconditions");
-  if ((op & kReplacing) != 0) {
-    request.replace_rules.kept_traits = reader.Get<uint32_t>();
-    const auto flag = reader.Get<uint8_t>();
-    if (flag > 1)
-      return absl::InvalidArgumentError(
-          absl::StrCat("may_take_over: want 0 or 1, got ", int{flag}));
-    request.replace_rules.may_take_over = flag == 1;
-  }
+  if ((op & kReplacing) != 0) request.kept_traits = reader.Get<uint32_t>();
   request.id.client_id = reader.Get<uint64_t>();
   request.id.sequence = reader.Get<uint64_t>();
   if (HasBody(request.op)) {

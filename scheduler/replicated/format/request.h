@@ -37,7 +37,7 @@ enum class RequestOp : uint8_t {
   kInvalid = 5,        // stands for a request that could not be decoded
   kCompareDigest = 6,  // the leader's digest at a checkpoint; has no position and no outcome
   kRefused = 7,        // the deduplication table was full
-                 // From feature level 1 on. What they ask for beside the name stands in `body`.
+  // What they ask for beside the name stands in `body`.
   kAddNode = 8,     // EncodeTraits
   kUpdateNode = 9,  // NodeUpdate
   kPlaceVms = 10,   // VmBatchWriter; no name
@@ -45,43 +45,35 @@ enum class RequestOp : uint8_t {
   kRemoveVm = 12,   // of a tenant; no body
   kSetGroup = 13,   // EncodeRules; none: the group goes
   kSetQuota = 14,   // EncodeQuota, of the tenant that `name` names; none: no bound
-  // From feature level 3 on. The bodies are in patches.h.
+  // The bodies of these are in patches.h.
   kPatchNode = 15,
   kPatchVm = 16,
   kPatchTenant = 17,  // of the tenant that `name` names
   kCreateGroup = 18,  // this and the next two take a GroupPatch
   kDeleteGroup = 19,
   kPatchGroup = 20,
-  // From feature level 4 on.
   kLifecycle = 21,  // a LifecycleRequest of lifecycle.proto
 };
 constexpr bool HasBody(RequestOp op) {
   return op >= RequestOp::kAddNode && op <= RequestOp::kLifecycle;
 }
 
-// What the service has derived from the API message of a replacing write. Like a precondition, it
-// is in no log entry and no fingerprint, because older replicas must agree on those.
-struct ReplaceRules {
-  uint32_t kept_traits = 0;    // bit n: field n of NodeTraits keeps its value if it is unset
-  bool may_take_over = false;  // the labels may name another manifest of the same scope
-
-  friend bool operator==(const ReplaceRules&, const ReplaceRules&) = default;
-};
-
 struct Request {
   RequestOp op = RequestOp::kCreateVm;
   RequestId id{};
-  raft::RepeatTerms terms{};  // none: an old client, which says nothing of them
+  raft::RepeatTerms terms{};  // none: the client states no retry window
   absl::string_view name{};   // of the node or VM; not owned
   // kRegisterNode, kAddNode: capacity; kCreateVm: what the VM wants; else not used
   Resources resources{};
   absl::string_view tenant{};  // of VMs; empty: the default one; not owned
   absl::string_view body{};    // not owned
-  // If not 0, replaces id.client_id from level 3 on, so that each tenant has its own IDs.
+  // If not 0, replaces id.client_id, so that each tenant has its own IDs.
   uint64_t scoped_client_id = 0;
   // None, or one for each object that the request names (precondition.h); not owned.
   absl::string_view preconditions{};
-  ReplaceRules replace_rules{};
+  // Of a write that replaces a node's traits. Bit n: field n of NodeTraits keeps its value if it is
+  // unset. Like a precondition, it is in no log entry and no fingerprint.
+  uint32_t kept_traits = 0;
 };
 
 // What a replica takes in one request: a batch of 1,000 VMs with long names has a third of it.
@@ -93,7 +85,7 @@ absl::Status ValidateRequest(const Request& request);
 // op, client_id, sequence, length of the name, name, for those that have them resources, and if the
 // client gives terms these. With a body: op, client_id, sequence, terms, tenant (1 + n), name
 // (1 + n), resources, body (4 + n). A scoped client ID follows the op and sets its top bit.
-// Preconditions (4 + n) follow that and set the next bit, and ReplaceRules (5) the third.
+// Preconditions (4 + n) follow that and set the next bit, and kept_traits (4) the third.
 // This bounds a request with none of these.
 inline constexpr size_t kMaxRequestBytes = 1 + 8 + 8 + 1 + kMaxNameBytes + 3 * 4 + 2 + 8;
 

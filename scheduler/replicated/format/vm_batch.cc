@@ -137,40 +137,4 @@ std::optional<NewVm> VmBatchReader::Next() {
   return vm;
 }
 
-void VmDecisions::Set(size_t vm, const VmDecision& decision, std::string& bytes) {
-  memory::ByteWriter out(absl::MakeSpan(bytes).subspan(vm * kDecisionBytes, kDecisionBytes));
-  out.Put(static_cast<uint32_t>(decision.node));
-  out.Put(decision.node == kNoNode ? static_cast<uint64_t>(decision.misfit)
-                                   : static_cast<uint64_t>(decision.registration));
-}
-
-void VmDecisions::SetReasons(const NodeReasons& reasons, std::string& bytes) {
-  memory::ByteWriter out(absl::MakeSpan(bytes).subspan(bytes.size() - kNodeReasonsBytes));
-  out.Put(reasons.nodes);
-  for (size_t i = 0; i < kLevel1Misfits; ++i) out.Put(reasons.reasons[i]);
-  out.Put(static_cast<uint32_t>(reasons.nearest));
-}
-
-VmDecision VmDecisions::Get(size_t vm, absl::string_view bytes) {
-  CHECK_GE(bytes.size(), DecisionsBytes(vm + 1));
-  memory::ByteReader in(bytes.substr(vm * kDecisionBytes, kDecisionBytes));
-  VmDecision decision = {.node = NodeId{in.Get<uint32_t>()}};
-  const uint64_t rest = in.Get<uint64_t>();
-  if (decision.node != kNoNode) {
-    decision.registration = RegistrationId{rest};
-  } else {
-    decision.misfit = rest < kLevel1Misfits ? static_cast<Misfit>(rest) : Misfit::kNone;
-  }
-  return decision;
-}
-
-NodeReasons VmDecisions::GetReasons(absl::string_view bytes) {
-  CHECK_GE(bytes.size(), kNodeReasonsBytes);
-  memory::ByteReader in(bytes.substr(bytes.size() - kNodeReasonsBytes));
-  NodeReasons reasons = {.nodes = in.Get<uint32_t>()};
-  for (size_t i = 0; i < kLevel1Misfits; ++i) reasons.reasons[i] = in.Get<uint32_t>();
-  reasons.nearest = NodeId{in.Get<uint32_t>()};
-  return reasons;
-}
-
 }  // namespace blixard::scheduler

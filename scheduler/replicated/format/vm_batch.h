@@ -1,14 +1,11 @@
-// A batch of VMs on its way into the log, and what was decided for each.
+// A batch of VMs on its way into the log.
 //
 // Batch: number of VMs (2), how many of them there must be a place for (2), then each: name (1 +
 // n), needs (2), labels (2), node (1 + n), 1 if it runs there already (1) and, where it needs
 // nothing else, its resources (12). Needs and labels are texts of spec_codec.h, numbered from 1 in
 // the order in which they come: the first time a number stands somewhere its text follows (4 + n).
-// 0 is the empty text. From level 3 on, a running VM may have 2 in place of the 1, followed by its
+// 0 is the empty text. A running VM may have 2 in place of the 1, followed by its
 // cells (1) and GPUs (2).
-//
-// Decisions: for each VM node id (4) and its registration (8), or 0 and a Misfit; then why the
-// first VM without a node has none (Refusal: nodes, reasons, the nearest node).
 #ifndef BLIXARD_SCHEDULER_REPLICATED_FORMAT_VM_BATCH_H_
 #define BLIXARD_SCHEDULER_REPLICATED_FORMAT_VM_BATCH_H_
 
@@ -99,13 +96,6 @@ class VmBatchReader {
   std::vector<absl::string_view> texts_;
 };
 
-// What was decided for one VM.
-struct VmDecision {
-  NodeId node = kNoNode;
-  RegistrationId registration = kNoRegistration;
-  Misfit misfit = Misfit::kNone;  // without a node: what keeps it from most
-};
-
 inline constexpr size_t kMaxLoggedFilters = 4;
 
 // Why no node took a VM.
@@ -113,7 +103,7 @@ struct NodeReasons {
   uint32_t nodes = 0;
   std::array<uint32_t, kMisfits> reasons{};  // by Misfit
   NodeId nearest = kNoNode;  // as users know it: lacks least of an amount, and nothing else
-  std::vector<FilterCount> filters{};  // as in Refusal; entries of level 1 have none
+  std::vector<FilterCount> filters{};  // as in Refusal
 
   friend bool operator==(const NodeReasons&, const NodeReasons&) = default;
 };
@@ -124,24 +114,6 @@ inline NoFit ToNoFit(const NodeReasons& reasons) {
           .lack_memory = nodes(Misfit::kMemory),
           .lack_disk = nodes(Misfit::kDisk)};
 }
-
-inline constexpr size_t kDecisionBytes = 4 + 8;
-inline constexpr size_t kLevel1Misfits = 12;
-inline constexpr size_t kNodeReasonsBytes = 4 + 4 * kLevel1Misfits + 4;
-static_assert(kNodeReasonsBytes == 56, "part of the log format of feature level 1");
-constexpr size_t DecisionsBytes(size_t vms) { return vms * kDecisionBytes + kNodeReasonsBytes; }
-
-// Of as many VMs as the size says.
-class VmDecisions {
- public:
-  static void Reset(size_t vms, std::string& bytes) { bytes.assign(DecisionsBytes(vms), '\0'); }
-  static void Set(size_t vm, const VmDecision& decision, std::string& bytes);
-  static void SetReasons(const NodeReasons& reasons, std::string& bytes);
-
-  // CHECK that the bytes are those of a batch with so many VMs.
-  static VmDecision Get(size_t vm, absl::string_view bytes);
-  static NodeReasons GetReasons(absl::string_view bytes);
-};
 
 }  // namespace blixard::scheduler
 

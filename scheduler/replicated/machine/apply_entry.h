@@ -1,4 +1,4 @@
-// Applies the log entries of feature level 2, which hold complete decisions.
+// Applies the log entries from feature level 2 on, which hold complete decisions.
 //
 // Each entry names the generation of the state that it was planned for, and moves the state to a
 // generation of its own. If the generation differs or a decision does not match the state, that

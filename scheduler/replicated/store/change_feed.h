@@ -22,7 +22,6 @@ struct StateChange {
     kNodeGone = 2,
     kVm = 3,  // it was placed, or is another than before
     kVmGone = 4,
-    // From feature level 4 on.
     kVmLeft = 5,  // the VM left this node; a kVm with its new node follows
     kVmStatus = 6,
     kNodeStatus = 7,  // also its holds; without a node, any assignment may have changed

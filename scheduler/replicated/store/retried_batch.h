@@ -7,11 +7,11 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "scheduler/replicated/format/batch_results.h"
 #include "scheduler/replicated/format/command.h"
 #include "scheduler/replicated/format/vm_batch.h"
+#include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/shown_node.h"
 #include "scheduler/replicated/store/vm_key.h"
 
@@ -20,15 +20,13 @@ namespace blixard::scheduler {
 // Keeps its room from one command to the next.
 struct BodyScratch {
   VmBatchReader batch{};
-  std::vector<VmResult> results{};
   std::string details{};  // batch_results.h; empty for all that is no batch
   std::string placed{};   // a bit for each VM of the batch that has its place
 };
 
 // What came of a batch whose request is repeated: why VMs got no place is not remembered.
-template <class State>
-void DescribeAgain(const Command& command, const Outcome& known, State& state,
-                   BodyScratch& scratch) {
+inline void DescribeAgain(const Command& command, const Outcome& known, const ClusterState& state,
+                          BodyScratch& scratch) {
   if (known.code != OutcomeCode::kOk && known.code != OutcomeCode::kNoFit) return;
   if (!scratch.batch.Open(command.body)) return;
   const std::string placed = state.PlacedBefore(command.request_id);

@@ -16,8 +16,8 @@
 #include "scheduler/replicated/machine/placement_state_machine.h"
 #include "tests/raft/storage/memory_file_system.h"
 #include "tests/raft/storage/status_matchers.h"
-#include "tests/scheduler/replicated/recording_sink.h"
 #include "tests/scheduler/replicated/sample_commands.h"
+#include "tests/scheduler/replicated/stored_history.h"
 
 namespace blixard::rpc {
 namespace {
@@ -44,12 +44,11 @@ class RestoredClusterTest : public ::testing::Test {
   // A backup of a cluster with one node and, if asked for, a VM on it.
   void Save(bool with_vm = true) {
     scheduler::PlacementStateMachine machine({});
-    if (with_vm) {
-      const memory::Buffer payload =
-          scheduler::PayloadOf({scheduler::RegisterNode(1, "n1"), scheduler::CreateVm(2, "a")});
-      scheduler::RecordingSink outcomes;
-      machine.Apply({.term = {3}, .index = {17}}, payload.view(), outcomes);
-    }
+    scheduler::CommitEntry(
+        17,
+        with_vm ? std::vector{scheduler::RegisterNode(1, "n1"), scheduler::CreateVm(2, "a")}
+                : std::vector{scheduler::DeleteVm(1, "absent")},
+        machine);
     const auto writer = BackupWriter::Create(files_, kPath);
     ASSERT_THAT(writer, IsOk());
     ToFile sink(**writer);
@@ -177,13 +176,19 @@ TEST_F(RestoredClusterTest, NothingIsMadeOfADamagedBackup) {
   EXPECT_EQ(files_.Paths().size(), 1u);
 }
 
-TEST_F(RestoredClusterTest, HoldRefusesABackupFromBeforeAgents) {
-  Save();
+TEST_F(RestoredClusterTest, BackupOfLevel0IsHeldAtTheCurrentLevel) {
+  const auto writer = BackupWriter::Create(files_, kPath);
+  ASSERT_THAT((*writer)->Write(scheduler::ReadStoredHistory("small").entries.back().snapshot),
+              IsOk());
+  ASSERT_THAT((*writer)->Commit(), IsOk());
   RestoreOptions options = Options();
   options.hold = true;
-  EXPECT_THAT(RestoreCluster(files_, options),
-              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("without --hold")));
-  EXPECT_THAT(RestoreCluster(files_, Options()), IsOk());
+  EXPECT_EQ(RestoreCluster(files_, options).value().vms, 1U);
+  const auto store = raft::SnapshotStore::Open(
+      files_, {.directory = "/data/new/snapshots", .cluster = ClusterId{5}});
+  EXPECT_EQ(store.value()->newest().value().configuration.feature_level,
+            (raft::FeatureLevel{.raft = raft::kNewestRaftLevel,
+                                .state_machine = scheduler::kOldestLevel}));
 }
 
 }  // namespace

@@ -35,6 +35,20 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations: {summary: "a drops log lines: check the reader of its standard error"}
+  - name: an upgrade that waits
+    interval: 1m
+    input_series:
+      - {series: 'blixard_is_leader{job="vms", instance="a"}', values: '1x20'}
+      - {series: 'blixard_is_leader{job="vms", instance="b"}', values: '0x20'}
+      - {series: 'blixard_awaits_upgrade{job="vms", instance="a"}', values: '0x9 1x10'}
+      - {series: 'blixard_awaits_upgrade{job="vms", instance="b"}', values: '1x20'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: BlixardAwaitsUpgrade, exp_alerts: []}
+      - eval_time: 12m
+        alertname: BlixardAwaitsUpgrade
+        exp_alerts:
+          - exp_labels: {severity: page, job: vms}
+            exp_annotations: {summary: "Cluster vms refuses writes until its data is upgraded; see blixardctl cluster health"}
   - name: what pages
     interval: 1m
     input_series:

@@ -10,7 +10,7 @@ namespace blixard::rpc {
 namespace {
 
 std::array<bool, 3> Served(const raft::ReplicaStatus& status, const absl::Status& read = {}) {
-  const Health health = HealthOf(status, read);
+  const Health health = HealthOf(status, read, {});
   return {health.runs.ok(), health.reads.ok(), health.writes.ok()};
 }
 
@@ -22,6 +22,7 @@ TEST(HealthTest, WhatIsServedFollowsFromTheStatus) {
   EXPECT_EQ(Served(status), (std::array{true, true, false}));
   status.node.leader = raft::ReplicaId{2};
   EXPECT_EQ(Served(status), (std::array{true, true, true}));
+  EXPECT_FALSE(HealthOf(status, {}, {.awaits_members = true}).writes.ok());
   EXPECT_EQ(Served(status, absl::UnavailableError("")), (std::array{true, false, false}));
   status.space = {.directory = "/data", .free_bytes = 1, .wanted_bytes = 2};
   EXPECT_EQ(Served(status), (std::array{true, true, false})) << "changes are refused";

@@ -25,6 +25,7 @@
 #include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
 #include "agent/embedded_agent.h"
+#include "rpc/client/replica_client.h"
 #include "rpc/daemon/embedded_service.h"
 #include "rpc/daemon/reserved_port.h"
 #include "tests/raft/storage/volatile_directory.h"
@@ -102,9 +103,8 @@ class EmbeddedClusterTest : public testing::Test {
       services_.push_back(EmbeddedService::Start(options_, on_failure_).value());
     }
     client_.emplace(services_[0]->NewClient());
-    ASSERT_TRUE(Eventually([&] {
-      return options_.hold_level || client_->Try<v1::PauseFencingRequest>("resume: true").ok();
-    }));
+    ASSERT_TRUE(
+        Eventually([&] { return client_->Try<v1::PauseFencingRequest>("resume: true").ok(); }));
   }
 
   void AddNode(const std::string& name, const std::string& more = "") {
@@ -444,7 +444,8 @@ TEST_F(EmbeddedClusterTest, TakesTheSettingsOfBlixardd) {
   options_.hold_level = true;
   Start(1);
   AddNode("a");
-  EXPECT_EQ(client_->Do<v1::GetFeatureLevelRequest>("").feature_level(), 0U);
+  EXPECT_EQ(ReplicaClient(ports_[0].address(), absl::Minutes(1), {}).GetStatusNow()->raft_level(),
+            0U);
   options_.log_level = "loud";
   EXPECT_THAT(services_[0]->Reconfigure(options_).ToString(), HasSubstr("log-level"));
   options_.log_level.clear();

@@ -73,22 +73,6 @@ TEST_F(HeartbeatRelayTest, LeaderCountsEachHeartbeatOrSaysWhyNot) {
   EXPECT_FALSE(operator_->Do<v1::GetHeartbeatRequest>("node: 'b'").has_age_ms());
 }
 
-TEST_F(HeartbeatRelayTest, FollowerRedirectsGetHeartbeatAtAnyLevel) {
-  options_.hold_level = true;
-  options_.reuse_port = true;
-  for (size_t i = 0; i < 3; ++i) options_.peers[raft::ReplicaId{i + 1}] = ports_[i].address();
-  for (size_t i = 0; i < 3; ++i) {
-    options_.id = raft::ReplicaId{i + 1};
-    options_.listen = ports_[i].address();
-    options_.data_directory = absl::StrCat(directory_.path(), "/", i);
-    servers_[i] = ReplicaServer::Start(options_, nullptr).value();
-  }
-  for (size_t i = 0; i < 3; ++i) {
-    TextClient client({.endpoints = {ports_[i].address()}});
-    EXPECT_EQ(client.Code<v1::GetHeartbeatRequest>("node: 'absent'"), absl::StatusCode::kNotFound);
-  }
-}
-
 TEST_F(HeartbeatRelayTest, LongPollSeesEveryEarlierWriteAndOutlastsALeaderChange) {
   StartEmpty();
   const std::string a = Join("a");

@@ -187,33 +187,6 @@ TEST_F(OperationsServiceTest, BadInputIsRejectedWithAndWithoutDryRun) {
   EXPECT_EQ(operator_->Code<v1::GetSettingsRequest>("consistency: 9"), Code::kInvalidArgument);
 }
 
-TEST_F(OperationsCluster, WritesNeedFeatureLevel4) {
-  options_.id = raft::ReplicaId{1};
-  options_.hold_level = true;
-  options_.reuse_port = true;
-  options_.listen = ports_[0].address();
-  options_.peers = {{options_.id, options_.listen}};
-  options_.data_directory = directory_.path();
-  servers_[0] = ReplicaServer::Start(options_, nullptr).value();
-  operator_.emplace(ClientOptions{.endpoints = {options_.listen}});
-  AddOwnedNode("a");
-  TextClient client({.endpoints = {options_.listen}, .call_timeout = absl::Seconds(3)});
-  const auto expect_rejected = [](const auto& write) {
-    const auto names_level = testing::HasSubstr("needs feature level 4");
-    absl::Status status;
-    // On a busy machine, a call can time out before its first response.
-    Eventually([&] {
-      status = write().status();
-      return !absl::IsDeadlineExceeded(status) || testing::Value(status.ToString(), names_level);
-    });
-    EXPECT_THAT(status.ToString(), names_level);
-  };
-  expect_rejected([&] { return client.Try<v1::DrainNodeRequest>("name: 'a'"); });
-  expect_rejected([&] { return client.Try<v1::JoinNodeRequest>("node: 'a'"); });
-  EXPECT_FALSE(NodeOf("a").has_status());
-  EXPECT_FALSE(NodeOf("a").traits().cordoned());
-}
-
 TEST(WireFormatTest, PublicAndStoredDefinitionsAgree) {
   namespace stored = scheduler::stored;
   stored::Settings settings;

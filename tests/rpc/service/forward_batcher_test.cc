@@ -324,7 +324,7 @@ TEST_F(ForwardBatcherTest, LargeMessagesDoNotBreakTheStream) {
   EXPECT_EQ(Probe(), stream);
 }
 
-TEST_F(ForwardBatcherTest, OlderLeaderGetsSingleCallsUntilItIsUpgraded) {
+TEST_F(ForwardBatcherTest, LeaderThatRejectsTheStreamGetsSingleCalls) {
   ServiceMethods older("blixard.v1.PeerForwarding");
   older.AddTunnel("Forward", ForwardingMethods({}, leader_).all().front().unwrap);
   StartLeader(older);

@@ -78,21 +78,9 @@ class ForwarderTest : public ::testing::Test, public ServerCall {
   std::unique_ptr<GrpcServer> server_;
 };
 
-TEST_F(ForwarderTest, OldLeaderYieldsNotLeader) {
-  const std::string denied =
-      std::string(kForwardPath) + " is not available to clients; the caller has the role replica";
-  EXPECT_TRUE(FindNotLeader(StatusIfLeaderResponds({StatusCode::UNIMPLEMENTED, ""})));
-  EXPECT_TRUE(FindNotLeader(StatusIfLeaderResponds({StatusCode::PERMISSION_DENIED, denied})));
-  EXPECT_EQ(StatusIfLeaderResponds({StatusCode::PERMISSION_DENIED, "tenant"}).error_code(),
-            StatusCode::PERMISSION_DENIED);
-}
-
 TEST_F(ForwarderTest, RejectedReplicaCertificateIsRetriableAndNotBlamedOnTheClient) {
-  for (const grpc::Status& status :
-       {grpc::Status(StatusCode::PERMISSION_DENIED,
-                     std::string(kForwardPath) + " requires the role replica"),
-        WithReason({StatusCode::PERMISSION_DENIED, "other words"}, "NOT_A_REPLICA"),
-        {StatusCode::UNAUTHENTICATED, std::string(kChainErrorPrefix) + "was revoked"}}) {
+  for (const StatusCode code : {StatusCode::PERMISSION_DENIED, StatusCode::UNAUTHENTICATED}) {
+    const grpc::Status status = WithReason({code, "any words"}, "NOT_A_REPLICA");
     const grpc::Status result = StatusIfLeaderResponds(status);
     EXPECT_EQ(result.error_code(), StatusCode::UNAVAILABLE);
     EXPECT_EQ(FindReason(result), "NOT_EXECUTED");
@@ -100,6 +88,8 @@ TEST_F(ForwarderTest, RejectedReplicaCertificateIsRetriableAndNotBlamedOnTheClie
   }
   EXPECT_EQ(StatusIfLeaderResponds({StatusCode::UNAUTHENTICATED, "invalid token"}).error_code(),
             StatusCode::UNAUTHENTICATED);
+  EXPECT_EQ(StatusIfLeaderResponds({StatusCode::PERMISSION_DENIED, "tenant"}).error_code(),
+            StatusCode::PERMISSION_DENIED);
 }
 
 TEST_F(ForwarderTest, DeposedLeaderAndTransportErrorsYieldUnavailable) {

@@ -26,26 +26,36 @@ raft::NodeStatus AboutToUpgrade() {
 TEST(LevelHoldersTest, NamesEachMemberWithItsReason) {
   raft::NodeStatus node = AboutToUpgrade();
   node.newest_level.state_machine = 1;
-  EXPECT_THAT(DescribeLevelHolders(node), ::testing::EndsWith(": replica 1 runs an older version"));
+  EXPECT_THAT(DescribeLevelHolders(node, 1),
+              ::testing::EndsWith(": replica 1 runs an older version (upgrade it)"));
   node = AboutToUpgrade();
   node.peers[0].offered_level.state_machine = 1;
-  EXPECT_THAT(DescribeLevelHolders(node),
+  EXPECT_THAT(DescribeLevelHolders(node, 1),
               ::testing::HasSubstr(": replica 2 runs an older version"));
   node.peers[0].match = raft::LogIndex{0};
-  EXPECT_THAT(DescribeLevelHolders(node), ::testing::HasSubstr(": replica 2 has not stored"));
+  EXPECT_THAT(DescribeLevelHolders(node, 1), ::testing::HasSubstr(": replica 2 has not stored"));
   node.peers[0].recent_active = false;
   node.holds_level = true;
-  EXPECT_EQ(DescribeLevelHolders(node),
-            "the cluster stays at feature level 1 instead of 4: replica 1 sets --hold-level; "
+  EXPECT_EQ(DescribeLevelHolders(node, 1),
+            "the cluster stays at feature level 1 instead of 4: replica 1 sets --hold-level "
+            "(restart it without the flag); "
             "replica 2 is unreachable (start or remove it)");
+}
+
+TEST(LevelHoldersTest, NewClusterLacksOnlyTheLevelOfRaft) {
+  raft::NodeStatus node = AboutToUpgrade();
+  node.configuration.feature_level = {};
+  node.peers[0].recent_active = false;
+  EXPECT_THAT(DescribeLevelHolders(node, 4),
+              ::testing::StartsWith("the Raft group stays at level 0 instead of 1: replica 2 "));
 }
 
 TEST(LevelHoldersTest, IsEmptyIfNoUpgradeIsBlocked) {
   raft::NodeStatus node = AboutToUpgrade();
-  EXPECT_EQ(DescribeLevelHolders(node), "");
+  EXPECT_EQ(DescribeLevelHolders(node, 1), "");
   node.peers[0].recent_active = false;
   node.configuration.feature_level = node.newest_level;
-  EXPECT_EQ(DescribeLevelHolders(node), "");
+  EXPECT_EQ(DescribeLevelHolders(node, 1), "");
 }
 
 }  // namespace

@@ -84,9 +84,10 @@ TEST_F(PeerErrorsTest, LeaderNamesTheMembersThatHoldTheLevelBack) {
   servers_[0] = StartAlone(options_, 0, directory_.path());
   options_.hold_level = true;
   servers_[1] = StartAlone(options_, 1, directory_.path());
-  const auto names_two_and_three = ::testing::AllOf(
-      ::testing::Not(::testing::HasSubstr("replica 1")),
-      ::testing::ContainsRegex("replica 2 [a-z ]*sets --hold-level; replica 3 is unreachable"));
+  const auto names_two_and_three =
+      ::testing::AllOf(::testing::Not(::testing::HasSubstr("replica 1")),
+                       ::testing::ContainsRegex(
+                           "replica 2 [a-z ]*sets --hold-level [^;]*; replica 3 is unreachable"));
   EXPECT_TRUE(Eventually([&] {
     const v1::ListMembersResponse list = MembersAt(Channel(0));
     return ::testing::Value(list.level_holders(), names_two_and_three) &&

@@ -28,10 +28,6 @@ namespace blixard::rpc {
 
 inline constexpr char kName[] = "a-name-that-is-longer-than-a-string-object-itself";
 
-class IgnoredOutcomes : public raft::OutcomeSink {
-  void Set(size_t, absl::string_view) override {}
-};
-
 // A unary call as the server has it: takes the answer.
 class PlayedCall : public ServerCall {
  public:
@@ -63,10 +59,8 @@ class PlayedReads : public ::testing::Test {
     Apply(1, {scheduler::RegisterNode(1, "n1"), scheduler::CreateVm(2, kName)});
   }
 
-  void Apply(uint64_t index, std::initializer_list<scheduler::Command> commands) {
-    IgnoredOutcomes sink;
-    const memory::Buffer payload = scheduler::PayloadOf(commands);
-    state_.Apply({.term = {1}, .index = {index}}, payload.view(), sink);
+  void Apply(uint64_t index, const std::vector<std::string>& requests) {
+    scheduler::CommitEntry(index, requests, state_);
   }
 
   // As the replica tells of the oldest read that was asked for.

@@ -43,15 +43,7 @@ inline std::string Text(const google::protobuf::Message& message) {
 
 class SteppedService : public testing::Test, public raft::OutcomeSink {
  protected:
-  explicit SteppedService(uint32_t level = scheduler::kNewestLevel) {
-    planner_.BeginTerm({1});
-    Raise(level);
-  }
-
-  void Raise(uint32_t level) {
-    machine_.SetLevel({.raft = 1, .state_machine = level});
-    Write<v1::DeleteVmRequest>("name: 'activates-the-level'");
-  }
+  SteppedService() { planner_.BeginTerm({1}); }
 
   // Plans an entry and leaves it in flight.
   template <class Request>
@@ -79,7 +71,7 @@ class SteppedService : public testing::Test, public raft::OutcomeSink {
       machine_.Apply({.term = {1}, .index = ++applied_}, entry.view(), *this);
     }
     const scheduler::Request request = scheduler::DecodeRequest(request_).value();
-    status_ = WithDetails(Answer(outcome_, request, &response), outcome_, request, machine_);
+    status_ = Answer(outcome_, request, &response);
     if (status_.ok()) AddPlacementDetails(machine_, request, response);
     return response;
   }

@@ -49,7 +49,7 @@ class StuckReplicaTest : public ::testing::Test {
     cluster_ =
         std::make_unique<ClusterService>(replica(), state_, find_leader, 1, false, admission_);
     membership_ = std::make_unique<MembershipService>(
-        replica(), forwarder_, [](raft::ReplicaId) { return "here:1"; }, admission_);
+        replica(), state_, forwarder_, [](raft::ReplicaId) { return "here:1"; }, admission_);
     placement_ = std::make_unique<PlacementService>(replica(), planner_, admission_, forwarder_,
                                                     std::chrono::seconds(5));
     server_ =

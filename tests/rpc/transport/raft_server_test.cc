@@ -149,7 +149,7 @@ TEST_F(RaftServerTest, JoiningReplicaWaitsToBeAdded) {
   EXPECT_EQ(Read(2), 1);
 }
 
-TEST_F(RaftServerTest, JoiningReplicaMayTakeOverTheAddressOfAPeer) {
+TEST_F(RaftServerTest, JoiningReplicaMayReuseTheAddressOfAPeer) {
   RaftServerOptions options = Options(1);
   options.join = true;
   options.peers[raft::ReplicaId{2}] = options.peers[options.id];

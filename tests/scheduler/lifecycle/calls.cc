@@ -19,7 +19,7 @@ std::string Call::Encode(const RequestId& id) const {
                  .resources = resources,
                  .tenant = tenant,
                  .body = body,
-                 .replace_rules = replace_rules},
+                 .kept_traits = kept_traits},
                 &bytes);
   return bytes;
 }

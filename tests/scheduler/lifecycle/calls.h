@@ -25,7 +25,7 @@ struct Call {
   std::string tenant{};
   Resources resources{};
   std::string body{};
-  ReplaceRules replace_rules{};
+  uint32_t kept_traits = 0;
 
   std::string Encode(const RequestId& id) const;
 };

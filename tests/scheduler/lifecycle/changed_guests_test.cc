@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <fstream>
+#include <iterator>
 #include <string>
 
 #include "scheduler/replicated/format/feature_levels.h"
@@ -14,8 +16,6 @@ namespace {
 
 class ChangedGuestsTest : public LifecycleTest {
  protected:
-  explicit ChangedGuestsTest(uint32_t level = kNewestLevel) : LifecycleTest({}, level) {}
-
   // The VM "v" of the tenant "t" runs with 6 of the 16 vCPUs of host "a".
   void BootSix() {
     AddHosts("a", 16);
@@ -177,17 +177,22 @@ TEST_F(ChangedGuestsTest, GuestKeepsItsHugePagesButNoOtherExtendedResource) {
 
 class ChangedGuestsAtLevel7Test : public ChangedGuestsTest {
  protected:
-  ChangedGuestsAtLevel7Test() : ChangedGuestsTest(kStorageLevel - 1) {}
+  // The stored state comes from the same steps at level 7, where the hold charged nothing.
+  ChangedGuestsAtLevel7Test() {
+    BootSix();
+    Do(ResizeTo(1));
+    std::ifstream file("tests/scheduler/lifecycle/testdata/shrunk_guest_at_level_7.bin");
+    ElectWith({std::istreambuf_iterator<char>(file), {}});
+    hosts["a"].agent.listed_at = {};  // the log index may go back
+    EXPECT_EQ(state().level(), 7U);
+  }
 };
 
 TEST_F(ChangedGuestsAtLevel7Test, StoredHoldIsReleasedAsItWasBooked) {
-  BootSix();
-  Do(ResizeTo(1));
   ExpectCharged(1);
-  RaiseLevel(kStorageLevel);
   LimitTo(1);
   Elect();
-  ASSERT_EQ(state().level(), kStorageLevel);
+  ASSERT_EQ(state().level(), kNewestLevel);
   ExpectCharged(1);
   Do(OfTenant(calls::Stop("v")));
   Wait(3);
@@ -196,9 +201,6 @@ TEST_F(ChangedGuestsAtLevel7Test, StoredHoldIsReleasedAsItWasBooked) {
 }
 
 TEST_F(ChangedGuestsAtLevel7Test, GuestGrowsBackIntoAStoredHoldBeyondTheQuota) {
-  BootSix();
-  Do(ResizeTo(1));
-  RaiseLevel(kStorageLevel);
   LimitTo(1);
   Do(ResizeTo(3));
   ExpectCharged(6);

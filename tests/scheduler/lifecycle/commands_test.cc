@@ -228,8 +228,7 @@ TEST_F(CommandsTest, ReplacingUpdateKeepsAttributesThatOldClientsCannotName) {
   Do(AddNode(before));
   std::string traits;
   EncodeTraits({.name = "a", .devices = before.devices, .labels = {{"z", "2"}}}, traits);
-  Call update = {
-      .op = RequestOp::kUpdateNode, .name = "a", .replace_rules = {.kept_traits = UINT32_MAX}};
+  Call update = {.op = RequestOp::kUpdateNode, .name = "a", .kept_traits = UINT32_MAX};
   EncodeNodeUpdate({.traits = traits}, update.body);
   Do(update);
   NodeSpec expected = before;

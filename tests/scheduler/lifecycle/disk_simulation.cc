@@ -21,10 +21,10 @@
 namespace blixard::scheduler::lifecycle {
 namespace {
 
-// Of an empty cluster of 0.2.0.
+// Of an empty cluster.
 std::string MakeBackupWithoutRecords(uint32_t level) {
   ClusterState state(kSmallMachine.limits, kSmallMachine.cache_bytes);
-  if (level > 0) state.RaiseTo(level);
+  state.RaiseTo(level);
   raft::MemorySink sink;
   EXPECT_TRUE(WriteState({.cluster = state.Freeze(),
                           .checkpoints = CheckpointRing(kSmallMachine.checkpoint_interval)},
@@ -78,7 +78,7 @@ class DiskSimulation final : private HostEnvironment {
 
   // Each cluster's new VM would boot the disk of an earlier one with its ID.
   void RestoreRepeatedly() {
-    std::vector<std::string> backups = {MakeBackupWithoutRecords(OneIn(2) ? 0 : 1)};
+    std::vector<std::string> backups = {MakeBackupWithoutRecords(OneIn(2) ? 4 : kNewestLevel)};
     for (int round = 0; round < 4; ++round) {
       const VmId used_below = cluster_.state().next_vm_id();
       backups.push_back(cluster_.Snapshot());

@@ -114,14 +114,6 @@ TEST_F(ForcedQuorumTest, OnlyANodeOfTheLostHistoryMayRegisterAgain) {
   EXPECT_FALSE(IsLostNode(table(), lost));
 }
 
-TEST(ForcedQuorumLevelTest, NothingSkipsThatAnOlderReplicaWouldMiss) {
-  SimulatedHosts hosts;
-  TestCluster cluster(hosts, "", {}, kSafetyLevel);
-  cluster.ForceQuorum(cluster.Snapshot());
-  cluster.Do(calls::AddNode({.name = "a", .capacity = Size(8)}));
-  EXPECT_EQ(cluster.state().next_vm_id(), VmId{1});
-}
-
 }  // namespace
 
 }  // namespace blixard::scheduler::lifecycle

@@ -14,7 +14,7 @@ namespace {
 class HostFaultsTest : public LifecycleTest {
  protected:
   // The VM "old" is on host a, and all hosts share the storage.
-  explicit HostFaultsTest(uint32_t level = kNewestLevel) : LifecycleTest({}, level) {
+  HostFaultsTest() {
     AddHostsWithTemplate("ab");
     Do(calls::SetPool({.name = "shared", .is_default_storage = true}));
     Boot("old",
@@ -50,11 +50,6 @@ class HostFaultsTest : public LifecycleTest {
   }
 };
 
-class HostFaultsAtLevel7Test : public HostFaultsTest {
- protected:
-  HostFaultsAtLevel7Test() : HostFaultsTest(kConfirmationLevel) {}
-};
-
 TEST_F(HostFaultsTest, NodeWithPausedGuestsReleasesDisksIfThereIsNoOther) {
   PauseAllGuestsOn("a");
   PauseAllGuestsOn("b");
@@ -85,12 +80,6 @@ TEST_F(HostFaultsTest, LowSpaceKeepsTheNodeInService) {
   EXPECT_THAT(hosts.releases("old"), testing::ElementsAre("a"));
 }
 
-TEST_F(HostFaultsAtLevel7Test, LowSpaceIsNotStored) {
-  hosts.SetLowSpace("a", "almost full");
-  Wait(2);
-  EXPECT_EQ(table().host(IdOf("a")).low_space(), "");
-}
-
 TEST_F(HostFaultsTest, HungStorageOnAllHostsNeitherStopsNorMovesAGuest) {
   for (const char* host : {"a", "b"}) hosts[host].problem = "the storage does not respond";
   Wait(300);
@@ -109,11 +98,6 @@ TEST_F(HostFaultsTest, GuestThatPowersOffDuringItsMigrationStaysOff) {
 
 TEST_F(HostFaultsTest, GuestThatCrashesDuringItsMigrationRestartsWhateverTheTargetSays) {
   EndDuringMigration({}, calls::Body::Report::Guest::POWERED_OFF);
-  ExpectRunsOnlyOn("old", "a");
-}
-
-TEST_F(HostFaultsAtLevel7Test, PowerOffDuringAMigrationCountsAsACrash) {
-  EndDuringMigration(calls::Body::Report::Guest::POWERED_OFF);
   ExpectRunsOnlyOn("old", "a");
 }
 

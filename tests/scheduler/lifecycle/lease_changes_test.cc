@@ -16,12 +16,10 @@
 namespace blixard::scheduler::lifecycle {
 namespace {
 
-// The parameter is the feature level. Elect starts a leader that has only the stored state.
-class LeaseChangesTest : public LifecycleTest, public testing::WithParamInterface<uint32_t> {
+// Elect starts a leader that has only the stored state.
+class LeaseChangesTest : public LifecycleTest {
  protected:
   static constexpr int kShortLease = 4;
-
-  LeaseChangesTest() : LifecycleTest({}, GetParam()) {}
 
   // Adds an agent for each letter, which sends exactly four heartbeats per lease.
   void AddAgents(const std::string& letters) {
@@ -64,7 +62,7 @@ class LeaseChangesTest : public LifecycleTest, public testing::WithParamInterfac
   std::map<std::string, int64_t> seconds_to_heartbeat_;
 };
 
-TEST_P(LeaseChangesTest, NewLeaderWaitsForAgentsThatStillUseTheLongerLease) {
+TEST_F(LeaseChangesTest, NewLeaderWaitsForAgentsThatStillUseTheLongerLease) {
   AddAgents("abc");
   SetLease(kShortLease);
   RunAgents(1);
@@ -72,7 +70,7 @@ TEST_P(LeaseChangesTest, NewLeaderWaitsForAgentsThatStillUseTheLongerLease) {
   RunAgents(kLease);
 }
 
-TEST_P(LeaseChangesTest, ShorterLeaseAppliesToANodeOnceItsAgentUsesIt) {
+TEST_F(LeaseChangesTest, ShorterLeaseAppliesToANodeOnceItsAgentUsesIt) {
   SetLease(600);
   AddAgents("abc");
   SetLease(kShortLease);
@@ -81,7 +79,7 @@ TEST_P(LeaseChangesTest, ShorterLeaseAppliesToANodeOnceItsAgentUsesIt) {
   EXPECT_LE(SecondsToFence("a"), 2 * kShortLease + 1);
 }
 
-TEST_P(LeaseChangesTest, LateHeartbeatDoesNotShowThatTheAgentKnowsTheShorterLease) {
+TEST_F(LeaseChangesTest, LateHeartbeatDoesNotShowThatTheAgentKnowsTheShorterLease) {
   AddAgents("abc");
   SetLease(kShortLease);
   for (int stalled_replicas = 2; stalled_replicas > 0; --stalled_replicas) {
@@ -92,7 +90,7 @@ TEST_P(LeaseChangesTest, LateHeartbeatDoesNotShowThatTheAgentKnowsTheShorterLeas
   RunAgents(kLease);
 }
 
-TEST_P(LeaseChangesTest, SecondChangeCountsFromTheLatestHeartbeat) {
+TEST_F(LeaseChangesTest, SecondChangeCountsFromTheLatestHeartbeat) {
   SetLease(600);
   AddAgents("abc");
   SetLease(500);
@@ -101,7 +99,7 @@ TEST_P(LeaseChangesTest, SecondChangeCountsFromTheLatestHeartbeat) {
   RunAgents(200);
 }
 
-TEST_P(LeaseChangesTest, HeartbeatsBeforeASecondChangeDoNotCountForIt) {
+TEST_F(LeaseChangesTest, HeartbeatsBeforeASecondChangeDoNotCountForIt) {
   SetLease(600);
   AddAgents("a");
   SetLease(200);
@@ -112,7 +110,7 @@ TEST_P(LeaseChangesTest, HeartbeatsBeforeASecondChangeDoNotCountForIt) {
   RunAgents(100);
 }
 
-TEST_P(LeaseChangesTest, FenceByHandWaitsForAnAgentThatMayUseTheLongerLease) {
+TEST_F(LeaseChangesTest, FenceByHandWaitsForAnAgentThatMayUseTheLongerLease) {
   SetLease(120);
   AddAgents("a");
   SetLease(kLease);
@@ -123,7 +121,7 @@ TEST_P(LeaseChangesTest, FenceByHandWaitsForAnAgentThatMayUseTheLongerLease) {
   EXPECT_TRUE(leases().FindLastHeartbeat("a").ok());
 }
 
-TEST_P(LeaseChangesTest, AgentMayTakeItsFirstIntervalFromTheJoin) {
+TEST_F(LeaseChangesTest, AgentMayTakeItsFirstIntervalFromTheJoin) {
   AddNodes("a");
   Wait(1);
   Join("a");
@@ -132,7 +130,7 @@ TEST_P(LeaseChangesTest, AgentMayTakeItsFirstIntervalFromTheJoin) {
   RunAgents(kLease);
 }
 
-TEST_P(LeaseChangesTest, AgentThatJoinsBeforeTheNextPollGetsNoExtensionAtTheSafetyLevel) {
+TEST_F(LeaseChangesTest, AgentThatJoinsBeforeTheNextPollGetsNoExtension) {
   AddNodes("abc");
   Wait(1);
   SetLease(kShortLease);
@@ -141,18 +139,16 @@ TEST_P(LeaseChangesTest, AgentThatJoinsBeforeTheNextPollGetsNoExtensionAtTheSafe
     seconds_to_heartbeat_[node] = 0;
   }
   SendHeartbeats();
-  // Below kSafetyLevel, an older leader may have lowered it after the joins without storing that.
-  const int extension = GetParam() < kSafetyLevel ? kLease / 2 : 0;
-  EXPECT_LE(SecondsToFence("a"), extension + 2 * kShortLease + 2);
+  EXPECT_LE(SecondsToFence("a"), 2 * kShortLease + 2);
 }
 
-TEST_P(LeaseChangesTest, NodeThatNeverLearnsTheShorterLeaseGetsHalfOfTheLongerOne) {
+TEST_F(LeaseChangesTest, NodeThatNeverLearnsTheShorterLeaseGetsHalfOfTheLongerOne) {
   AddAgents("abc");
   SetLease(kShortLease);
   EXPECT_NEAR(SecondsToFence("a"), 20 + 2 * kShortLease + 1, 1);
 }
 
-TEST_P(LeaseChangesTest, ExtensionEndsOnceAllAgentsHaveLearnedTheShorterLease) {
+TEST_F(LeaseChangesTest, ExtensionEndsOnceAllAgentsHaveLearnedTheShorterLease) {
   SetLease(600);
   AddAgents("abc");
   SetLease(kShortLease);
@@ -161,7 +157,7 @@ TEST_P(LeaseChangesTest, ExtensionEndsOnceAllAgentsHaveLearnedTheShorterLease) {
   EXPECT_LE(SecondsToFence("a"), 2 * kShortLease + 2);
 }
 
-TEST_P(LeaseChangesTest, FencedNodeDoesNotProlongTheExtension) {
+TEST_F(LeaseChangesTest, FencedNodeDoesNotProlongTheExtension) {
   AddAgents("abcdef");
   seconds_to_heartbeat_.erase("f");
   PowerOffAndFence("f");
@@ -171,7 +167,7 @@ TEST_P(LeaseChangesTest, FencedNodeDoesNotProlongTheExtension) {
   EXPECT_LE(SecondsToFence("a"), 2 * kShortLease + 2);
 }
 
-TEST_P(LeaseChangesTest, SilentNodeThatHasJustReturnedKeepsTheExtension) {
+TEST_F(LeaseChangesTest, SilentNodeThatHasJustReturnedKeepsTheExtension) {
   SetLease(600);
   AddAgents("a");
   seconds_to_heartbeat_.erase("a");
@@ -191,7 +187,7 @@ TEST_P(LeaseChangesTest, SilentNodeThatHasJustReturnedKeepsTheExtension) {
 
 // Agents lose the network for a while. No fence is due while one waits for its interval, and a node
 // that is cut off is listed within the manual's bound.
-TEST_P(LeaseChangesTest, NoWaitingAgentIsFencedInARandomScheduleOfOutages) {
+TEST_F(LeaseChangesTest, NoWaitingAgentIsFencedInARandomScheduleOfOutages) {
   constexpr std::array kLeases = {kShortLease, kLease, 160, 600};
   std::mt19937_64 random(TestSeed());
   Do(calls::Configure([&](stored::Settings& all) { all.set_mass_failure_percent(100); }));
@@ -227,7 +223,7 @@ TEST_P(LeaseChangesTest, NoWaitingAgentIsFencedInARandomScheduleOfOutages) {
   }
 }
 
-TEST_P(LeaseChangesTest, NoRunningAgentIsOverdueInARandomSchedule) {
+TEST_F(LeaseChangesTest, NoRunningAgentIsOverdueInARandomSchedule) {
   constexpr std::array kLeases = {kShortLease, kLease, 160, 200};
   std::mt19937_64 random(TestSeed());
   AddAgents("abc");
@@ -241,54 +237,6 @@ TEST_P(LeaseChangesTest, NoRunningAgentIsOverdueInARandomSchedule) {
     }
     RunAgents(static_cast<int>(random() % (random() % 4 == 0 ? 3 : 120)));
   }
-}
-
-INSTANTIATE_TEST_SUITE_P(, LeaseChangesTest,
-                         testing::Values(kAutomationLevel, kSafetyLevel, kNewestLevel),
-                         testing::PrintToStringParamName());
-
-// Unlike the cluster's driver, this one outlives elections, as in a replica that keeps running.
-class RememberedLeaseTest : public LifecycleTest {
- protected:
-  RememberedLeaseTest() : LifecycleTest({}, kAutomationLevel) {
-    AddNodes("a");
-    Do(calls::Lifecycle("a", [](calls::Body& body) { body.mutable_join(); }));
-    running_driver_.Poll(now());
-    Do(calls::Configure([](stored::Settings& all) { all.set_lease_seconds(4); }));
-  }
-
-  void ClearFormerLease() {
-    Do(calls::Lifecycle("a", [&](calls::Body& body) {
-      auto& reconcile = *body.mutable_reconcile();
-      reconcile.set_term(planner().GetControllerStatus().term.value);
-      reconcile.mutable_finished_lease_change()->set_former_seconds(kLease);
-      reconcile.mutable_finished_lease_change()->set_seconds(4);
-    }));
-    ASSERT_EQ(table().cluster().former_lease_seconds(), 0U);
-  }
-  int SecondsFromElectionToSilence() {
-    Elect();
-    for (int seconds = 0;; ++seconds, Sleep(1)) {
-      calls::Body body;
-      EXPECT_TRUE(body.ParseFromString(running_driver_.Poll(now()).value_or("")));
-      if (!body.reconcile().leases().empty()) return seconds;
-    }
-  }
-
-  LifecycleDriver running_driver_{planner()};
-};
-
-TEST_F(RememberedLeaseTest, CoversALoweringThatAnOlderLeaderDidNotStore) {
-  ClearFormerLease();
-  running_driver_.Poll(now());
-  EXPECT_EQ(SecondsFromElectionToSilence(), kLease / 2 + 4 + 1);
-  EXPECT_EQ(SecondsFromElectionToSilence(), 4 + 1);
-}
-
-TEST_F(RememberedLeaseTest, DoesNotOutlastTheStoredOne) {
-  running_driver_.Poll(now());
-  ClearFormerLease();
-  EXPECT_EQ(SecondsFromElectionToSilence(), 4 + 1);
 }
 
 }  // namespace

@@ -51,7 +51,8 @@ class Replica final : public CombinedMachine, private raft::OutcomeSink {
         shared_(shared) {}
 
   ~Replica() override {
-    if (placement_.applied_index() == shared_.committed) shared_.latest_state = Snapshot();
+    if (placement_.is_upgraded() && placement_.applied_index() == shared_.committed)
+      shared_.latest_state = Snapshot();
   }
 
  private:
@@ -62,7 +63,7 @@ class Replica final : public CombinedMachine, private raft::OutcomeSink {
   }
 
   memory::Buffer PlanPlacement(raft::LogIndex index) override {
-    if (placement_.level() < kLifecycleLevel) return {};
+    if (placement_.level() < kOldestLevel) return {};
     const std::vector<std::string> requests =
         shared_.datacenter.Step(placement_planner_, driver_, automation_);
     if (requests.empty()) return {};

@@ -91,8 +91,8 @@ TEST_F(PredictionsTest, CountAndRefusalsAgreeOnAnAgentWithoutHugePages) {
   ExpectRefused(calls::Submit("v", {.huge_page_mib = 1024}), OutcomeCode::kNoFit, lack);
   const NodeReasons reasons =
       BatchResults(Try(calls::Place("v", {.huge_page_mib = 1024})).message).reasons();
-  EXPECT_THAT(reasons.filters, testing::ElementsAre(FilterCount{lack, 1, Misfit::kFilter}));
-  EXPECT_EQ(reasons.reasons[static_cast<size_t>(Misfit::kFilter)], 1U);
+  EXPECT_THAT(reasons.filters, testing::ElementsAre(FilterCount{lack, 1, Misfit::kCordoned}));
+  EXPECT_EQ(reasons.reasons[static_cast<size_t>(Misfit::kCordoned)], 1U);
 }
 
 TEST_F(PredictionsTest, MigratingGroupHasItsOwnReason) {

@@ -300,7 +300,7 @@ void SimulatedHosts::CheckChangedVms(const ClusterState& state) const {
     least[tenant].vcpu_milli += std::max(running.vcpu_milli, vm.placement.resources.vcpu_milli);
     least[tenant].memory_mib += std::max(running.memory_mib, vm.placement.resources.memory_mib);
   }
-  if (state.level() < kStorageLevel) return;
+  if (state.level() < kOldestLevel) return;
   for (const auto& [name, amounts] : least) {
     const TenantAmounts& used = state.ledger().tenants().Find(name)->used;
     CHECK_LE(amounts.vcpu_milli, used.vcpu_milli) << "the quota of tenant " << name;

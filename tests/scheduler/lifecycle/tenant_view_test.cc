@@ -16,8 +16,6 @@ namespace {
 
 class TenantViewTest : public LifecycleTest {
  protected:
-  explicit TenantViewTest(uint32_t level = kNewestLevel) : LifecycleTest({}, level) {}
-
   // Since `position_`, which then advances.
   std::vector<StateChange> TakeChanges(StateChange::Kind kind) {
     std::vector<StateChange> changes;
@@ -120,18 +118,6 @@ TEST_F(TenantViewTest, OnlyARefusalThatPassesSaysWhenToRetry) {
     EXPECT_EQ(reply.code, OutcomeCode::kUnsuitable) << reply.message;
     EXPECT_GT(reply.retry_seconds, 0U) << reply.message;
   }
-}
-
-class TenantViewAtLevel7Test : public TenantViewTest {
- protected:
-  TenantViewAtLevel7Test() : TenantViewTest(kStorageLevel - 1) {}
-};
-
-TEST_F(TenantViewAtLevel7Test, TenantsOfATemplateAreNotStored) {
-  AddHostsWithTemplate("a");
-  PermitOnly("a", {"blue"});
-  EXPECT_THAT(table().host(IdOf("a")).templates(0).tenants(), testing::IsEmpty());
-  Do(calls::Submit("v", {.tenant = "red", .template_name = "t"}));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "absl/status/status.h"
 #include "glog/logging.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "scheduler/replicated/machine/state_snapshot.h"
@@ -14,15 +15,15 @@
 namespace blixard::scheduler::lifecycle {
 
 TestCluster::TestCluster(SimulatedHosts& hosts, const std::string& snapshot,
-                         TransitionChecks transitions, uint32_t level)
+                         TransitionChecks transitions)
     : hosts_(hosts),
       planner_(
           machine_,
           {.clock = [this] { return now_; },
            .transitions = std::move(transitions),
            .unix_ms = [this] { return now_.time_since_epoch() / std::chrono::milliseconds(1); }}) {
-  machine_.SetLevel({.raft = 1, .state_machine = level});
-  Restart(snapshot.empty() ? Snapshot() : snapshot);
+  machine_.SetLevel({.raft = 1, .state_machine = kNewestLevel});
+  snapshot.empty() ? BeginTerm() : Restart(snapshot);
   client_id_ += machine_.applied_index().value;
   Try({.op = RequestOp::kDeleteVm, .name = "raises-the-level"});
 }
@@ -105,6 +106,10 @@ void TestCluster::Restart(const std::string& snapshot) {
   raft::MemorySource source{snapshot};
   const absl::Status restored = machine_.Restore(source);
   CHECK(restored.ok()) << restored;
+  BeginTerm();
+}
+
+void TestCluster::BeginTerm() {
   planner_.BeginTerm(++term_);
   driver_.emplace(planner_);
   automation_.emplace(planner_, *driver_, hosts_,
@@ -124,6 +129,7 @@ void TestCluster::RestoreBackup(const std::string& snapshot,
       ReadState(source, {.limits = kSmallMachine.limits,
                          .checkpoint_interval = kSmallMachine.checkpoint_interval})
           .value();
+  UpgradeState(*backup.cluster);
   const raft::LogIndex first_index = machine_.applied_index() + restore_gap_;
   PrepareRestoredState(*backup.cluster, first_index, mode);
   term_.value %= kForcedQuorumStep;

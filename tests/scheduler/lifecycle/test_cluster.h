@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/leader/sandbox.h"
 #include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "tests/scheduler/lifecycle/simulated_automation.h"
@@ -35,7 +34,7 @@ class TestCluster : private raft::OutcomeSink {
 
   // `hosts` must outlive the cluster. Without a snapshot, the cluster starts empty.
   explicit TestCluster(SimulatedHosts& hosts, const std::string& snapshot = "",
-                       TransitionChecks transitions = {}, uint32_t level = kNewestLevel);
+                       TransitionChecks transitions = {});
 
   Reply Try(const Call& call);
   // CHECKs that the call succeeds, and returns the operation's ID.
@@ -52,11 +51,9 @@ class TestCluster : private raft::OutcomeSink {
   void Settle();
   void Sleep(int seconds) { now_ += std::chrono::seconds(seconds); }  // nothing runs meanwhile
 
-  // Takes effect with the next entry.
-  void RaiseLevel(uint32_t level) { machine_.SetLevel({.raft = 1, .state_machine = level}); }
-
   // Replaces the leader by one that has only a snapshot of the state.
   void Elect() { Restart(Snapshot()); }
+  void ElectWith(const std::string& snapshot) { Restart(snapshot); }
   std::string Snapshot() const;
   void RestoreBackup(const std::string& snapshot, std::optional<uint64_t> rehearsal_owner = {},
                      RestoreMode mode = RestoreMode::kEnforce);
@@ -97,6 +94,7 @@ class TestCluster : private raft::OutcomeSink {
  private:
   void Set(size_t position, absl::string_view outcome) override;
   void Restart(const std::string& snapshot);
+  void BeginTerm();
   void Commit(absl::string_view request);
 
   SimulatedHosts& hosts_;

@@ -1,14 +1,15 @@
 // Requests with a body, from the planner to what is applied and back.
-#include "scheduler/replicated/legacy/bodies.h"
-
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/replicated/format/batch_results.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/format/updates.h"
+#include "scheduler/replicated/format/vm_batch.h"
 #include "scheduler/replicated/leader/placement_planner.h"
-#include "scheduler/replicated/legacy/command_codec.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 #include "tests/raft/runtime/memory_stream.h"
 
@@ -18,12 +19,10 @@ namespace {
 constexpr Resources kNode = {.vcpu_milli = 4000, .memory_mib = 4096};
 constexpr Resources kVm = {.vcpu_milli = 1000, .memory_mib = 1024};
 
-class BodiesTest : public testing::TestWithParam<uint32_t>, public raft::OutcomeSink {
+class BodiesTest : public testing::Test, public raft::OutcomeSink {
  protected:
   BodiesTest() {
-    machine_.SetLevel({.raft = 1, .state_machine = GetParam()});
     planner_.BeginTerm({1});
-    Do({.op = RequestOp::kSetQuota, .name = "default"});  // raises the state
     for (const char* const zone : {"a", "b", "c"}) {
       std::string traits;
       EncodeTraits({.name = zone, .capacity = kNode, .labels = {{.key = "zone", .value = zone}}},
@@ -101,7 +100,7 @@ class BodiesTest : public testing::TestWithParam<uint32_t>, public raft::Outcome
 constexpr OutcomeCode kOk = OutcomeCode::kOk;
 constexpr OutcomeCode kNoFit = OutcomeCode::kNoFit;
 
-TEST_P(BodiesTest, AGangHasAllItsPlacesOrNone) {
+TEST_F(BodiesTest, AGangHasAllItsPlacesOrNone) {
   ASSERT_EQ(AddGroup("db", {{.kind = GroupRuleKind::kApart, .key = "zone"}}).code, kOk);
   const VmNeeds needs = {.vm = {.resources = kVm}, .groups = {"db"}};
   Do(Place({.names = {"1", "2", "3", "4"}, .at_least = 4, .needs = needs}));
@@ -113,7 +112,7 @@ TEST_P(BodiesTest, AGangHasAllItsPlacesOrNone) {
   EXPECT_EQ(vms(), 3u);
 }
 
-TEST_P(BodiesTest, ARepeatedBatchGetsTheSameAnswer) {
+TEST_F(BodiesTest, ARepeatedBatchGetsTheSameAnswer) {
   Request request = Place({.names = {"1", "2", "1"}});
   request.id = {.client_id = 9, .sequence = 1};
   Repeat(request);
@@ -136,7 +135,7 @@ TEST_P(BodiesTest, ARepeatedBatchGetsTheSameAnswer) {
 }
 
 // What is remembered of it is larger than of any other request.
-TEST_P(BodiesTest, ASnapshotHoldsTheLargestBatch) {
+TEST_F(BodiesTest, ASnapshotHoldsTheLargestBatch) {
   Batch batch = {.names = {}, .needs = {.vm = {.resources = {.vcpu_milli = 1, .memory_mib = 1}}}};
   for (size_t i = 0; i < kMaxBatchVms; ++i) batch.names.push_back(absl::StrCat("vm-", i));
   EXPECT_EQ(Do(Place(batch)).code, kOk);
@@ -148,7 +147,7 @@ TEST_P(BodiesTest, ASnapshotHoldsTheLargestBatch) {
   EXPECT_EQ(other.Summary().digest, machine_.Summary().digest);
 }
 
-TEST_P(BodiesTest, AVmThatRunsIsTakenOverBeyondWhatThereIs) {
+TEST_F(BodiesTest, AVmThatRunsIsTakenOverBeyondWhatThereIs) {
   const VmNeeds large = {.vm = {.resources = {.vcpu_milli = 9000, .memory_mib = 1024}},
                          .lifetime_s = 9};
   Do(Place({.names = {"old"}, .needs = large, .node = "b", .runs = true}));
@@ -165,7 +164,7 @@ TEST_P(BodiesTest, AVmThatRunsIsTakenOverBeyondWhatThereIs) {
   EXPECT_EQ(codes(), std::vector<OutcomeCode>{kOk});
 }
 
-TEST_P(BodiesTest, QuotasHoldForEachTenant) {
+TEST_F(BodiesTest, QuotasHoldForEachTenant) {
   std::string quota;
   EncodeQuota({.amounts = {.vms = 2,
                            .vcpu_milli = kNoLimit,
@@ -187,7 +186,7 @@ TEST_P(BodiesTest, QuotasHoldForEachTenant) {
             OutcomeCode::kQuota);
 }
 
-TEST_P(BodiesTest, AVmChangesWhereItFits) {
+TEST_F(BodiesTest, AVmChangesWhereItFits) {
   Do(Place({.names = {"1", "2"}, .node = "a"}));
   const auto resize = [&](uint32_t vcpu_milli) {
     body_.clear();
@@ -201,7 +200,7 @@ TEST_P(BodiesTest, AVmChangesWhereItFits) {
   EXPECT_EQ(machine_.FindVm("1").vm->resources.vcpu_milli, 3000u);
 }
 
-TEST_P(BodiesTest, PartsOfANodeStayWhileVmsAreThere) {
+TEST_F(BodiesTest, ANodeWithVmsMayGainGpus) {
   Do(Place({.names = {"1"}, .node = "a"}));
   const auto set_gpus = [&](uint32_t count) {
     std::string traits;
@@ -211,30 +210,8 @@ TEST_P(BodiesTest, PartsOfANodeStayWhileVmsAreThere) {
     EncodeNodeUpdate({.traits = traits}, body_);
     return Do({.op = RequestOp::kUpdateNode, .name = "a", .body = body_}).code;
   };
-  // Complete decisions allow any change that leaves the VMs their parts.
-  EXPECT_EQ(set_gpus(1), HasRecords(GetParam()) ? kOk : OutcomeCode::kUnsuitable);
-  EXPECT_EQ(Do({.op = RequestOp::kDeleteVm, .name = "1"}).code, kOk);
   EXPECT_EQ(set_gpus(1), kOk);
 }
-
-// The planner of a group that was not raised writes what every version can read.
-TEST(BodiesBelowLevel1Test, AreTakenForNone) {
-  PlacementStateMachine machine{PlacementOptions{}};
-  PlacementPlanner planner(machine);
-  planner.BeginTerm({1});
-  std::string bytes;
-  EncodeRequest({.op = RequestOp::kSetQuota, .id = {.client_id = 1, .sequence = 1}, .name = "x"},
-                &bytes);
-  const absl::string_view view = bytes;
-  memory::Buffer payload = memory::BufferPool::Default().Acquire(4096).value();
-  planner.Plan({1}, {&view, 1}, payload);
-  absl::StatusOr<CommandReader> commands = CommandReader::Open(payload.view());
-  ASSERT_TRUE(commands.ok());
-  EXPECT_FALSE(commands->time().has_value());
-  EXPECT_EQ(commands->Next()->op, CommandOp::kInvalid);
-}
-
-INSTANTIATE_TEST_SUITE_P(FeatureLevel, BodiesTest, testing::Values(1U, 2U));
 
 }  // namespace
 }  // namespace blixard::scheduler

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "scheduler/replicated/legacy/judge.h"
+#include "scheduler/replicated/legacy/mutators.h"
 #include "tests/scheduler/replicated/sample_commands.h"
 
 namespace blixard::scheduler {
@@ -14,12 +14,30 @@ namespace {
 
 constexpr ClusterLimits kLimits = {.remembered_requests = 8};
 
+NodeId AddPlainNode(ClusterState& state, const std::string& name, const Resources& capacity) {
+  return state.AddNode({.name = name, .capacity = capacity}).value();
+}
+
+void AddPlainVm(ClusterState& state, absl::string_view name, const VmPlacement& placement) {
+  const LegacyMutators mutators(state);
+  const VmSpec vm = {.resources = placement.resources};
+  mutators.PutVm(name, mutators.Resolve({.vm = vm}).value(), {}, placement);
+}
+
+void RecordOutcome(ClusterState& state, uint64_t sequence, OutcomeCode code) {
+  state.Record({.op = CommandOp::kDeleteVm, .request_id = RequestOf(sequence), .name = "x"},
+               {.code = code});
+}
+
 // Two nodes, two VMs.
 void FillSmall(ClusterState& state) {
-  for (const Command& command : {RegisterNode(1, "n1"), RegisterNode(2, "n2"), CreateVm(3, "a"),
-                                 CreateVm(4, "b", {.node = 2, .registration = 2})}) {
-    ASSERT_EQ(Execute(command, state).code, OutcomeCode::kOk);
-  }
+  state.RaiseTo(kNewestLevel);
+  AddPlainVm(
+      state, "a",
+      {.id = VmId{1}, .node = AddPlainNode(state, "n1", kNodeCapacity), .resources = kVmSize});
+  AddPlainVm(
+      state, "b",
+      {.id = VmId{2}, .node = AddPlainNode(state, "n2", kNodeCapacity), .resources = kVmSize});
 }
 
 TEST(ClusterStateTest, EqualHistoriesGiveEqualDigests) {
@@ -36,38 +54,36 @@ TEST(ClusterStateTest, AnySingleChangeGivesAnotherDigest) {
   const auto delete_a = [](ClusterState& state) { state.RemoveVm("a", *state.FindVm("a")); };
   const std::vector<std::function<void(ClusterState&)>> changes = {
       [](ClusterState&) {},
-      [](ClusterState& state) { Legacy(state).AddNode("n3", kNodeCapacity); },
-      [](ClusterState& state) { Legacy(state).AddNode("n4", kNodeCapacity); },
-      [](ClusterState& state) { Legacy(state).AddNode("n3", kVmSize); },
+      [](ClusterState& state) { AddPlainNode(state, "n3", kNodeCapacity); },
+      [](ClusterState& state) { AddPlainNode(state, "n4", kNodeCapacity); },
+      [](ClusterState& state) { AddPlainNode(state, "n3", kVmSize); },
       delete_a,
       [](ClusterState& state) {
-        Legacy(state).CreateVm("c", {.id = VmId{3}, .node = NodeId{1}, .resources = kVmSize});
+        AddPlainVm(state, "c", {.id = VmId{3}, .node = NodeId{1}, .resources = kVmSize});
       },
       [](ClusterState& state) {
-        Legacy(state).CreateVm("c", {.id = VmId{3}, .node = NodeId{2}, .resources = kVmSize});
+        AddPlainVm(state, "c", {.id = VmId{3}, .node = NodeId{2}, .resources = kVmSize});
       },
       [](ClusterState& state) {
-        Legacy(state).CreateVm("d", {.id = VmId{3}, .node = NodeId{1}, .resources = kVmSize});
+        AddPlainVm(state, "d", {.id = VmId{3}, .node = NodeId{1}, .resources = kVmSize});
       },
       [](ClusterState& state) {
-        Legacy(state).CreateVm("c",
-                               {.id = VmId{3},
-                                .node = NodeId{1},
-                                .resources = {.vcpu_milli = 1, .memory_mib = 1, .disk_gib = 0}});
+        AddPlainVm(state, "c",
+                   {.id = VmId{3},
+                    .node = NodeId{1},
+                    .resources = {.vcpu_milli = 1, .memory_mib = 1, .disk_gib = 0}});
       },
       [&](ClusterState& state) {  // the same VM under a new id
         delete_a(state);
-        Legacy(state).CreateVm("a", {.id = VmId{3}, .node = NodeId{1}, .resources = kVmSize});
+        AddPlainVm(state, "a", {.id = VmId{3}, .node = NodeId{1}, .resources = kVmSize});
       },
       [](ClusterState& state) {  // only a counter is left of it
-        const NodeId node = Legacy(state).AddNode("n3", kNodeCapacity);
+        const NodeId node = AddPlainNode(state, "n3", kNodeCapacity);
         state.RemoveNode(node);
       },
-      [](ClusterState& state) { state.RecordOutcome(RequestOf(9), {.code = OutcomeCode::kOk}); },
-      [](ClusterState& state) { state.RecordOutcome(RequestOf(8), {.code = OutcomeCode::kOk}); },
-      [](ClusterState& state) {
-        state.RecordOutcome(RequestOf(9), {.code = OutcomeCode::kConflict});
-      }};
+      [](ClusterState& state) { RecordOutcome(state, 9, OutcomeCode::kOk); },
+      [](ClusterState& state) { RecordOutcome(state, 8, OutcomeCode::kOk); },
+      [](ClusterState& state) { RecordOutcome(state, 9, OutcomeCode::kConflict); }};
   std::vector<StateDigest> digests;
   for (const auto& change : changes) {
     ClusterState state(kLimits);
@@ -83,13 +99,20 @@ TEST(ClusterStateTest, AnySingleChangeGivesAnotherDigest) {
 }
 
 TEST(ClusterStateTest, ForgettingARequestChangesTheDigest) {
-  ClusterState state({.remembered_requests = 2});
+  ClusterState state(kLimits);
+  state.RaiseTo(kNewestLevel);
   for (uint64_t i = 1; i <= 5; ++i) {
-    state.RecordOutcome(RequestOf(i), {.code = OutcomeCode::kNotFound});
+    state.Record({.op = CommandOp::kDeleteVm,
+                  .request_id = RequestOf(i),
+                  .terms = {.answered_through = {i - 1}, .repeat_seconds = 30},
+                  .name = "x"},
+                 {.code = OutcomeCode::kNotFound});
     EXPECT_EQ(state.digest(), state.ComputeDigestFromScratch());
   }
-  EXPECT_FALSE(state.FindOutcome(RequestOf(3)).has_value());
-  EXPECT_TRUE(state.FindOutcome(RequestOf(4)).has_value());
+  EXPECT_FALSE(state.remembered().Find(ToRaft(RequestOf(4)), {}) !=
+               raft::RememberedRequests::kNoRow);
+  EXPECT_TRUE(state.remembered().Find(ToRaft(RequestOf(5)), {}) !=
+              raft::RememberedRequests::kNoRow);
 }
 
 TEST(ClusterStateTest, PlacementsAndRequestsHaveDigestsOfTheirOwn) {
@@ -97,7 +120,7 @@ TEST(ClusterStateTest, PlacementsAndRequestsHaveDigestsOfTheirOwn) {
   ASSERT_NO_FATAL_FAILURE(FillSmall(state));
   const StateDigest placements = state.placement_digest();
   const StateDigest requests = state.requests_digest();
-  state.RecordOutcome(RequestOf(9), {.code = OutcomeCode::kOk});
+  RecordOutcome(state, 9, OutcomeCode::kOk);
   EXPECT_EQ(state.placement_digest(), placements);
   EXPECT_FALSE(state.requests_digest() == requests);
   StateDigest sum = state.placement_digest();
@@ -109,14 +132,14 @@ TEST(ClusterStateTest, PartsTellWhatChanged) {
   ClusterState state(kLimits);
   ASSERT_NO_FATAL_FAILURE(FillSmall(state));
   const DigestParts before = state.digest_parts();
-  state.RecordOutcome(RequestOf(9), {.code = OutcomeCode::kOk});
+  RecordOutcome(state, 9, OutcomeCode::kOk);
   const DigestParts recorded = state.digest_parts();
   EXPECT_EQ(recorded.nodes, before.nodes);
   EXPECT_EQ(recorded.vms, before.vms);
   EXPECT_FALSE(recorded.requests == before.requests);
   // Moved by hand to another node of the same size: what is used on both changes too.
   state.RemoveVm("a", *state.FindVm("a"));
-  Legacy(state).CreateVm("a", {.id = VmId{3}, .node = NodeId{2}, .resources = kVmSize});
+  AddPlainVm(state, "a", {.id = VmId{3}, .node = NodeId{2}, .resources = kVmSize});
   EXPECT_FALSE(state.digest_parts().nodes == recorded.nodes);
   EXPECT_FALSE(state.digest_parts().vms == recorded.vms);
   EXPECT_EQ(state.digest_parts().requests, recorded.requests);
@@ -125,7 +148,6 @@ TEST(ClusterStateTest, PartsTellWhatChanged) {
 TEST(ClusterStateDeathTest, LimitsBeyondTheTablesStopTheProcess) {
   EXPECT_DEATH(ClusterState({.max_nodes = kMaxNodesAtLevel0 + 1}), "max_nodes");
   EXPECT_DEATH(ClusterState({.max_vms = VmTable::kMaxVms + 1}), "max_vms");
-  EXPECT_DEATH(ClusterState({.remembered_requests = 0}), "bound");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Feature level 2: the log carries complete decisions.
+// The log carries complete decisions.
 #include <glog/logging.h>
 #include <gtest/gtest.h>
 
@@ -33,9 +33,7 @@ using enum OutcomeCode;
 class DecisionsTest : public testing::Test, public raft::OutcomeSink {
  protected:
   explicit DecisionsTest(PlannerOptions options = {}) : planner_(machine_, std::move(options)) {
-    machine_.SetLevel({.raft = 1, .state_machine = 2});
     planner_.BeginTerm({1});
-    Apply(Plan(Encode({.op = RequestOp::kDeleteVm, .name = "raises-the-level"})));
     const NodeSpec node = {
         .name = "n", .capacity = {8, 8}, .cells = {{4, 4}, {4, 4}}, .devices = {{"T4", 2}}};
     std::string traits;
@@ -174,7 +172,6 @@ TEST_F(DecisionsTest, ADryRunPredictsEveryBatchAndARestoredReplicaKeepsUp) {
   size_t placed = 0;
   for (int step = 0; step < 3000; ++step) {
     SCOPED_TRACE(testing::Message() << "seed " << kSeed << ", step " << step);
-    if (step == 1000) machine_.SetLevel({.raft = 1, .state_machine = 3});
     if (step % 100 == 0) {
       raft::MemorySink snapshot;
       ASSERT_TRUE(machine_.Freeze()->WriteTo(snapshot).ok());
@@ -200,8 +197,7 @@ TEST_F(DecisionsTest, ADryRunPredictsEveryBatchAndARestoredReplicaKeepsUp) {
   EXPECT_GT(placed, 50U);
 }
 
-TEST_F(DecisionsTest, RandomRequestsBreakNoRuleAtLevel3) {
-  machine_.SetLevel({.raft = 1, .state_machine = 3});
+TEST_F(DecisionsTest, RandomRequestsBreakNoRule) {
   RuleChecker rules =
       machine_.Read([](const ClusterState& state, auto) { return RuleChecker(state); });
   RandomRequests requests(/*seed=*/5, RandomRequests::Clients::kLevel3);

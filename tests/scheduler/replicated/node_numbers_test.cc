@@ -1,5 +1,4 @@
-// By which number users know a node: one that stays, and names no other node once the group was
-// raised.
+// By which number users know a node: one that stays, and never names another node.
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -19,7 +18,7 @@
 namespace blixard::scheduler {
 namespace {
 
-class NodeNumbersTest : public testing::TestWithParam<uint32_t> {
+class NodeNumbersTest : public testing::Test {
  protected:
   NodeNumbersTest() { planner_.BeginTerm({1}); }
 
@@ -37,11 +36,6 @@ class NodeNumbersTest : public testing::TestWithParam<uint32_t> {
     machine_->Apply({.term = {1}, .index = {index_}}, payload.view(), sink);
     EXPECT_EQ(sink.outcomes().front().code, OutcomeCode::kOk) << name;
     return sink.outcomes().front();
-  }
-
-  void Raise() {
-    ++index_;
-    machine_->SetLevel({.raft = 1, .state_machine = GetParam()});
   }
 
   // A new replica, which has all from a snapshot.
@@ -69,8 +63,7 @@ class NodeNumbersTest : public testing::TestWithParam<uint32_t> {
   uint64_t sequence_ = 0;
 };
 
-TEST_P(NodeNumbersTest, TheNumberOfARemovedNodeIsNotGivenToAnother) {
-  Raise();
+TEST_F(NodeNumbersTest, TheNumberOfARemovedNodeIsNotGivenToAnother) {
   const NodeId first = Ask(RequestOp::kRegisterNode, "n1").node_id;
   EXPECT_EQ(Ask(RequestOp::kRemoveNode, "n1").node_id, first);
   const NodeId second = Ask(RequestOp::kRegisterNode, "n2").node_id;
@@ -82,41 +75,15 @@ TEST_P(NodeNumbersTest, TheNumberOfARemovedNodeIsNotGivenToAnother) {
   EXPECT_EQ(Ask(RequestOp::kRemoveNode, "n2").node_id, second);
 }
 
-// A replica of an earlier version beside this one answers so, too.
-TEST_P(NodeNumbersTest, BeforeTheRaiseItIs) {
-  const NodeId first = Ask(RequestOp::kRegisterNode, "n1").node_id;
-  Ask(RequestOp::kRemoveNode, "n1");
-  EXPECT_EQ(Ask(RequestOp::kRegisterNode, "n2").node_id, first);
-  EXPECT_EQ(Listed("n2"), first);
-}
-
-TEST_P(NodeNumbersTest, TheRaiseChangesNone) {
+TEST_F(NodeNumbersTest, ASnapshotKeepsThem) {
   Ask(RequestOp::kRegisterNode, "n1");
   Ask(RequestOp::kRemoveNode, "n1");
   const NodeId before = Ask(RequestOp::kRegisterNode, "n2").node_id;
-  Raise();
-  EXPECT_EQ(Listed("n2"), before);
-  EXPECT_EQ(Ask(RequestOp::kCreateVm, "vm").node_id, before);
-  EXPECT_EQ(Ask(RequestOp::kDeleteVm, "vm").node_id, before);
-  const NodeId after = Ask(RequestOp::kRegisterNode, "n3").node_id;
-  EXPECT_NE(after, before);
-  EXPECT_EQ(Ask(RequestOp::kRemoveNode, "n2").node_id, before);
-  EXPECT_EQ(Ask(RequestOp::kRegisterNode, "n4").node_id, NodeId{static_cast<uint32_t>(after) + 1})
-      << "not the row that is free now";
-}
-
-TEST_P(NodeNumbersTest, ASnapshotKeepsThem) {
-  Ask(RequestOp::kRegisterNode, "n1");
-  Ask(RequestOp::kRemoveNode, "n1");
-  const NodeId before = Ask(RequestOp::kRegisterNode, "n2").node_id;
-  Raise();
   const NodeId after = Ask(RequestOp::kRegisterNode, "n3").node_id;
   TakeOverSnapshot();
   EXPECT_EQ(Listed("n2"), before);
   EXPECT_EQ(Listed("n3"), after);
 }
-
-INSTANTIATE_TEST_SUITE_P(FeatureLevel, NodeNumbersTest, testing::Values(1U, 2U));
 
 }  // namespace
 }  // namespace blixard::scheduler

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "scheduler/replicated/legacy/command_codec.h"
 #include "tests/scheduler/replicated/recording_sink.h"
 #include "tests/scheduler/replicated/sample_commands.h"
 
@@ -38,13 +37,6 @@ class PlacementPlannerTest : public testing::Test {
     return Apply(index, Plan(index, requests));
   }
 
-  static std::vector<Command> Read(const Entry& entry) {
-    std::vector<Command> commands;
-    CommandReader reader = CommandReader::Open(entry.payload.view()).value();
-    while (reader.HasNext()) commands.push_back(reader.Next().value());
-    return commands;
-  }
-
   PlacementStateMachine machine_{
       {.limits = {.remembered_requests = 100}, .checkpoint_interval = 10}};
   PlacementPlanner planner_{machine_};
@@ -52,12 +44,11 @@ class PlacementPlannerTest : public testing::Test {
 
 TEST_F(PlacementPlannerTest, DecidesAgainstWhatIsInFlight) {
   planner_.BeginTerm({1});
-  std::vector<std::string> requests = {RequestBytes(RegisterNode(1, "n1")),
-                                       RequestBytes(RegisterNode(2, "n2"))};
+  std::vector<std::string> requests = {RegisterNode(1, "n1"), RegisterNode(2, "n2")};
   const Entry nodes = Plan(1, requests);
   requests.clear();
   for (uint64_t i = 0; i < 9; ++i) {
-    requests.push_back(RequestBytes(CreateVm(3 + i, absl::StrCat("vm-", i))));
+    requests.push_back(CreateVm(3 + i, absl::StrCat("vm-", i)));
   }
   const Entry vms = Plan(2, requests);
   EXPECT_EQ(vms.taken, 9u);
@@ -75,8 +66,8 @@ TEST_F(PlacementPlannerTest, DecidesAgainstWhatIsInFlight) {
 
 TEST_F(PlacementPlannerTest, ARepeatInFlightIsWrittenAndGetsTheFirstOutcome) {
   planner_.BeginTerm({1});
-  const std::string create = RequestBytes(CreateVm(2, "a"));
-  const Entry first = Plan(1, {RequestBytes(RegisterNode(1, "n1")), create, create});
+  const std::string create = CreateVm(2, "a");
+  const Entry first = Plan(1, {RegisterNode(1, "n1"), create, create});
   const Entry second = Plan(2, {create});
   EXPECT_EQ(planner_.planned().ledger().fleet().view(NodeId{1}).vm_count, 1u) << "charged once";
   const std::vector<Outcome> outcomes = Apply(1, first);
@@ -91,7 +82,7 @@ TEST_F(PlacementPlannerTest, ARepeatInFlightIsWrittenAndGetsTheFirstOutcome) {
 TEST_F(PlacementPlannerTest, BytesThatAreNoRequestKeepTheirPosition) {
   planner_.BeginTerm({1});
   const std::vector<Outcome> outcomes =
-      PlanAndApply(1, {"", RequestBytes(RegisterNode(1, "n1")), std::string(200, '\xff')});
+      PlanAndApply(1, {"", RegisterNode(1, "n1"), std::string(200, '\xff')});
   ASSERT_EQ(outcomes.size(), 3u);
   EXPECT_EQ(outcomes[0].code, OutcomeCode::kInvalid);
   EXPECT_EQ(outcomes[1].code, OutcomeCode::kOk);
@@ -102,12 +93,11 @@ TEST_F(PlacementPlannerTest, TakesAsManyAsFitAndPlansNoMore) {
   planner_.BeginTerm({1});
   std::vector<std::string> requests;
   for (uint64_t i = 1; i <= 100; ++i) {
-    requests.push_back(RequestBytes(RegisterNode(i, absl::StrCat("node-", i))));
+    requests.push_back(RegisterNode(i, absl::StrCat("node-", i)));
   }
-  const Entry entry = Plan(1, requests, 512);
+  const Entry entry = Plan(1, requests, 2048);
   EXPECT_GT(entry.taken, 5u);
   EXPECT_LT(entry.taken, 100u);
-  EXPECT_EQ(Read(entry).size(), entry.taken);
   EXPECT_EQ(planner_.planned().ledger().fleet().size(), entry.taken);
   EXPECT_EQ(Apply(1, entry).size(), entry.taken);
   EXPECT_EQ(machine_.Summary().nodes, entry.taken);
@@ -116,51 +106,25 @@ TEST_F(PlacementPlannerTest, TakesAsManyAsFitAndPlansNoMore) {
 TEST_F(PlacementPlannerTest, AnyOneRequestFitsTheSmallestPayload) {
   planner_.BeginTerm({1});
   const std::string name(kMaxNameBytes, 'n');
-  EXPECT_EQ(Plan(1, {RequestBytes(CreateVm(1, name))}, PlacementPlanner::kMinPayloadBytes).taken,
-            1u);
-}
-
-// Earlier versions end a replica whose digest is another than the leader's, and the leader may be
-// the one that is wrong.
-TEST_F(PlacementPlannerTest, NoEntryTellsReplicasWhatTheLeaderHasAtACheckpoint) {
-  planner_.BeginTerm({1});
-  EXPECT_EQ(Read(Plan(9, {RequestBytes(RemoveNode(1, "x"))})).size(), 1u);
-  PlanAndApply(10, {RequestBytes(RemoveNode(2, "x"))});
-  ASSERT_TRUE(machine_.latest_checkpoint().has_value());
-  const std::vector<Command> commands = Read(Plan(11, {RequestBytes(RemoveNode(3, "x"))}));
-  ASSERT_EQ(commands.size(), 1u);
-  EXPECT_EQ(commands[0].op, CommandOp::kRemoveNode);
-  planner_.EndTerm();
-  planner_.BeginTerm({2});
-  EXPECT_EQ(Read(Plan(13, {RequestBytes(RemoveNode(5, "x"))})).size(), 1u);
-}
-
-TEST_F(PlacementPlannerTest, ACheckpointTakesNoRoomFromRequests) {
-  planner_.BeginTerm({1});
-  const std::vector<std::string> requests(100, RequestBytes(RemoveNode(2, "x")));
-  const size_t before = Plan(9, requests, 256).taken;
-  EXPECT_LT(before, requests.size());
-  PlanAndApply(10, {RequestBytes(RemoveNode(1, "x"))});
-  ASSERT_TRUE(machine_.latest_checkpoint().has_value());
-  EXPECT_EQ(Plan(11, requests, 256).taken, before);
+  EXPECT_EQ(Plan(1, {CreateVm(1, name)}, PlacementPlanner::kMinPayloadBytes).taken, 1u);
 }
 
 TEST_F(PlacementPlannerTest, ANewTermStartsFromWhatIsApplied) {
   planner_.BeginTerm({1});
-  PlanAndApply(1, {RequestBytes(RegisterNode(1, "n1"))});
-  Plan(2, {RequestBytes(CreateVm(2, "lost"))});  // never committed
+  PlanAndApply(1, {RegisterNode(1, "n1")});
+  Plan(2, {CreateVm(2, "lost")});  // never committed
   planner_.EndTerm();
   planner_.BeginTerm({3});
   EXPECT_EQ(planner_.planned().inflight(), 0u);
-  EXPECT_EQ(PlanAndApply(2, {RequestBytes(CreateVm(3, "lost"))}).front().code, OutcomeCode::kOk);
+  EXPECT_EQ(PlanAndApply(2, {CreateVm(3, "lost")}).front().code, OutcomeCode::kOk);
 }
 
 TEST_F(PlacementPlannerTest, ADecisionOfAStaleLeaderIsAConflictAndChangesNothing) {
   planner_.BeginTerm({1});
-  PlanAndApply(1, {RequestBytes(RegisterNode(1, "n1"))});
-  const Entry stale = Plan(2, {RequestBytes(CreateVm(2, "a"))});
+  PlanAndApply(1, {RegisterNode(1, "n1")});
+  const Entry stale = Plan(2, {CreateVm(2, "a")});
   // Another leader's entries come first: the node is gone when the stale decision is applied.
-  Apply(3, {.taken = 1, .payload = PayloadOf({RemoveNode(3, "n1")})});
+  CommitEntry(3, {RemoveNode(3, "n1")}, machine_);
   const StateDigest before = machine_.Read(
       [](const ClusterState& state, raft::LogIndex) { return state.placement_digest(); });
   EXPECT_EQ(Apply(4, stale).front().code, OutcomeCode::kConflict);
@@ -180,8 +144,8 @@ TEST_F(PlacementPlannerDeathTest, PlanningOutsideOfATermStopsTheProcess) {
 
 TEST_F(PlacementPlannerDeathTest, APayloadWithoutRoomStopsTheProcess) {
   planner_.BeginTerm({1});
-  const std::string large = RequestBytes(CreateVm(3, std::string(kMaxNameBytes, 'n')));
-  EXPECT_DEATH(Plan(1, {large}, 64), "no request fits a payload of 64 bytes");
+  const std::string large = CreateVm(3, std::string(kMaxNameBytes, 'n'));
+  EXPECT_DEATH(Plan(1, {large}, 64), "payload.capacity.*vs. 64");
 }
 
 }  // namespace

@@ -1,17 +1,13 @@
 #include "scheduler/replicated/machine/placement_state_machine.h"
 
-#include <glog/logging.h>
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <atomic>
-#include <initializer_list>
 #include <map>
 #include <string>
 #include <thread>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "tests/scheduler/replicated/recording_sink.h"
 #include "tests/scheduler/replicated/sample_commands.h"
 
@@ -24,11 +20,8 @@ const PlacementOptions kOptions = {
 
 class PlacementStateMachineTest : public testing::Test {
  protected:
-  std::vector<Outcome> Apply(uint64_t index, std::initializer_list<Command> commands) {
-    RecordingSink sink;
-    const memory::Buffer payload = PayloadOf(commands);
-    machine_.Apply({.term = {1}, .index = {index}}, payload.view(), sink);
-    return sink.outcomes();
+  std::vector<Outcome> Apply(uint64_t index, const std::vector<std::string>& requests) {
+    return CommitEntry(index, requests, machine_);
   }
 
   std::vector<std::string> VmsOfPage(const PageRequest& page, uint64_t* next) const {
@@ -116,65 +109,6 @@ TEST_F(PlacementStateMachineTest, AnEmptyListingIsOnePage) {
   EXPECT_EQ(next, 0u);
 }
 
-TEST_F(PlacementStateMachineTest, AMatchingComparisonHasNoPositionAndChangesNothing) {
-  Apply(3, {RegisterNode(1, "n1")});
-  EXPECT_FALSE(machine_.latest_checkpoint().has_value());
-  Apply(5, {RegisterNode(2, "n2")});
-  const Checkpoint checkpoint = machine_.latest_checkpoint().value();
-  EXPECT_EQ(checkpoint.index, raft::LogIndex{5});
-  EXPECT_EQ(checkpoint.digest, machine_.Summary().digest);
-  const std::vector<Outcome> outcomes =
-      Apply(6, {CompareDigest(checkpoint), RegisterNode(3, "n3")});
-  ASSERT_EQ(outcomes.size(), 1u);
-  EXPECT_EQ(outcomes[0].node_id, NodeId{3});
-  const StateDigest before = machine_.Summary().digest;
-  EXPECT_TRUE(Apply(7, {CompareDigest(checkpoint)}).empty());
-  EXPECT_EQ(machine_.Summary().digest, before);
-}
-
-TEST_F(PlacementStateMachineTest, AComparisonAtAnUnknownCheckpointIsIgnored) {
-  Apply(5, {RegisterNode(1, "n1")});
-  Apply(6, {CompareDigest({.index = {4}, .digest = {.high = 1, .low = 2}})});
-  EXPECT_EQ(machine_.applied_index(), raft::LogIndex{6});
-}
-
-// What the process warns of meanwhile.
-class Warnings : public google::LogSink {
- public:
-  Warnings() { google::AddLogSink(this); }
-  ~Warnings() override { google::RemoveLogSink(this); }
-
-  void send(google::LogSeverity severity, const char*, const char*, int, const struct ::tm*,
-            const char* message, size_t size) override {
-    if (severity == google::GLOG_WARNING) texts_.emplace_back(message, size);
-  }
-  const std::vector<std::string>& texts() const { return texts_; }
-
- private:
-  std::vector<std::string> texts_;
-};
-
-// The leader may have been the one that was wrong, and the log says it again at every start.
-TEST_F(PlacementStateMachineTest, AComparisonWithAnotherDigestIsToldOnceAndChangesNothing) {
-  Apply(4, {RegisterNode(1, "n1")});
-  const StateDigest ours = machine_.Summary().digest;
-  Checkpoint checkpoint = machine_.latest_checkpoint().value();
-  const Warnings warnings;
-  EXPECT_TRUE(Apply(5, {CompareDigest(checkpoint)}).empty());
-  EXPECT_THAT(warnings.texts(), testing::IsEmpty()) << "an equal one is not told";
-  checkpoint.digest += {.high = 0, .low = 1};
-  const std::vector<Outcome> outcomes =
-      Apply(6, {CompareDigest(checkpoint), RemoveNode(2, "other")});
-  ASSERT_EQ(outcomes.size(), 1u) << "the rest of the entry is executed";
-  EXPECT_EQ(outcomes[0].code, OutcomeCode::kNotFound);
-  Apply(7, {CompareDigest(checkpoint)});
-  EXPECT_EQ(machine_.applied_index(), raft::LogIndex{7});
-  EXPECT_THAT(warnings.texts(),
-              testing::ElementsAre(absl::StrCat(
-                  "state divergence at log index 4: this replica's digest is ", FormatDigest(ours),
-                  ", the leader's was ", FormatDigest(checkpoint.digest))));
-}
-
 TEST_F(PlacementStateMachineTest, ReplicasAreComparedAtCheckpointsAndNow) {
   EXPECT_TRUE(machine_.Checkpoints().empty()) << "nothing was applied";
   Apply(1, {RegisterNode(1, "n1")});
@@ -205,7 +139,8 @@ TEST_F(PlacementStateMachineDeathTest, AnEntryThatCannotBeReadStopsTheReplica) {
 
 TEST_F(PlacementStateMachineDeathTest, AnEntryAppliedTwiceStopsTheReplica) {
   Apply(4, {RegisterNode(1, "n1")});
-  EXPECT_DEATH(Apply(4, {RegisterNode(1, "n1")}), "applied twice");
+  RecordingSink sink;
+  EXPECT_DEATH(machine_.Apply({.term = {1}, .index = {4}}, "", sink), "applied twice");
 }
 
 TEST_F(PlacementStateMachineTest, ReadersSeeWholeEntriesOnly) {

@@ -29,7 +29,6 @@ constexpr size_t kReplicas = 3;
 // As the log of a group holds it, with what the leader expected of it.
 struct LogEntry {
   raft::Term term;
-  uint32_t raises = 0;  // if not 0, the group's new feature level, and it holds nothing else
   memory::Buffer payload;
   std::vector<std::optional<Outcome>> predicted;
 };
@@ -67,6 +66,11 @@ auto ReadState(const PlacementStateMachine& machine, Reader&& reader) {
   return machine.Read([&](const ClusterState& state, raft::LogIndex) { return reader(state); });
 }
 
+std::optional<Outcome> FindPlannedOutcome(const PlacementPlanner& planner, const RequestId& id) {
+  const std::optional<KnownRequest> known = planner.planned().FindKnown(id);
+  return known ? std::optional(known->outcome) : std::nullopt;
+}
+
 struct GroupOptions {
   PlacementOptions placement{};
   RandomRequests::Clients clients = RandomRequests::Clients::kSilent;
@@ -83,27 +87,18 @@ class Group {
         clients_say_more_(options.clients != RandomRequests::Clients::kSilent),
         payload_bytes_(options.clients >= RandomRequests::Clients::kModern
                            ? std::array<size_t, 2>{4096, 16384}
-                           : std::array<size_t, 2>{256, 4096}) {
+                           : std::array<size_t, 2>{512, 4096}) {
     for (size_t i = 0; i < kReplicas; ++i) {
       const auto clock = [this, i] { return now_ + std::chrono::hours(i * 1000); };
       replicas_.push_back(std::make_unique<Replica>(
           options.placement,
           PlannerOptions{.clock = clock, .max_remembered = options.max_remembered}));
     }
-    if (options.clients >= RandomRequests::Clients::kModern) Raise();
     Elect();
   }
 
-  // Raises the group's feature level, somewhere in the middle of what is in flight.
-  void Raise(uint32_t level = 1) {
-    LogEntry entry;
-    entry.term = term_;
-    entry.raises = level;
-    log_.push_back(std::move(entry));
-  }
-
   void Step() {
-    now_ += std::chrono::milliseconds(raised_ ? random_() % 2000 : 0);
+    now_ += std::chrono::milliseconds(random_() % 2000);
     const uint64_t kind = random_() % 100;
     if (kind < 50) return PlanEntry();
     if (kind < 98) return ApplySome();
@@ -211,7 +206,7 @@ class Group {
     const absl::StatusOr<Request> request = DecodeRequest(bytes);
     if (!request.ok()) return Outcome{.code = OutcomeCode::kInvalid};
     if (clients_say_more_) return std::nullopt;  // refusals leave nothing to find
-    return leader().planner.planned().FindOutcome(request->id);
+    return FindPlannedOutcome(leader().planner, request->id);
   }
 
   void ApplySome() {
@@ -222,11 +217,6 @@ class Group {
   void ApplyThrough(Replica& replica, size_t entries) {
     for (; replica.applied < entries; ++replica.applied) {
       const LogEntry& entry = log_[replica.applied];
-      if (entry.raises) {
-        replica.machine.SetLevel({.raft = 1, .state_machine = entry.raises});
-        raised_ = true;
-        continue;
-      }
       RecordingSink sink;
       replica.machine.Apply({.term = entry.term, .index = IndexOf(replica.applied)},
                             entry.payload.view(), sink);
@@ -259,7 +249,6 @@ class Group {
   const bool clients_say_more_;
   const std::array<size_t, 2> payload_bytes_;
   raft::LogClock::TimePoint now_;
-  bool raised_ = false;
   std::vector<std::unique_ptr<Replica>> replicas_;
   std::vector<LogEntry> log_;
   std::map<size_t, StateDigest> digests_;  // of the first replica to apply the entry
@@ -296,23 +285,20 @@ TEST(PlanAndApplyTest, WhatIsPlannedIsWhatIsApplied) {
   RunGroups({.limits = {.remembered_requests = 4000}, .checkpoint_interval = 4});
 }
 
-TEST(PlanAndApplyTest, AlsoWhenRequestsAreSoonForgottenAndLimitsReached) {
+TEST(PlanAndApplyTest, AlsoWhenLimitsAreReached) {
   RunGroups({.limits = {.max_nodes = 6, .max_vms = 15, .remembered_requests = 10},
              .checkpoint_interval = 4});
 }
 
-TEST(PlanAndApplyTest, AlsoWhenTheGroupIsRaisedInTheMiddle) {
+TEST(PlanAndApplyTest, AlsoWhenRequestIdsExpireOrAreReused) {
   std::map<OutcomeCode, uint64_t> seen;
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     Group group(seed,
                 {.placement = {.limits = {.remembered_requests = 4000}, .checkpoint_interval = 4},
                  .clients = RandomRequests::Clients::kMixed,
-                 .max_remembered = seed % 2 == 0 ? size_t{150} : kMaxRememberedRequests});
+                 .max_remembered = seed % 2 == 0 ? size_t{40} : kMaxRememberedRequests});
     for (int step = 0; step < 900; ++step) {
-      if (step == 150) group.Raise();
-      if (step == 500) group.Raise(2);
-      if (step == 700) group.Raise(3);
       group.Step();
       if (step % 100 == 99) group.Settle();
       ASSERT_FALSE(testing::Test::HasFailure());
@@ -337,8 +323,6 @@ TEST(PlanAndApplyTest, AlsoWithEverythingThatRequestsCanSay) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     Group group(seed, {.placement = placement, .clients = RandomRequests::Clients::kLevel3});
     for (int step = 0; step < 900; ++step) {
-      if (step == 300 && seed % 2 == 0) group.Raise(2);
-      if (step == 450) group.Raise(3);
       group.Step();
       if (step % 100 != 99) continue;
       group.Settle();
@@ -384,7 +368,7 @@ TEST(PlanAndApplyTest, PlanningRunsBesideApplying) {
     ASSERT_EQ(replica.planner.Plan({at + 1}, views, log[at].payload), batch.size());
     for (const absl::string_view bytes : views) {
       const absl::StatusOr<Request> request = DecodeRequest(bytes);
-      log[at].predicted.push_back(request.ok() ? replica.planner.planned().FindOutcome(request->id)
+      log[at].predicted.push_back(request.ok() ? FindPlannedOutcome(replica.planner, request->id)
                                                : std::nullopt);
     }
     planned.store(at + 1, std::memory_order_release);

@@ -25,7 +25,6 @@ class PlanBudgetTest : public ::testing::Test, public raft::OutcomeSink {
   static constexpr std::chrono::seconds kLimit{2};
 
   void SetUp() override {
-    machine_.SetLevel({.raft = 1, .state_machine = 1});
     planner_.BeginTerm(raft::Term{1});
     Commit({Encode({.op = RequestOp::kRegisterNode, .name = "node", .resources = {4, 4, 4}})});
   }
@@ -76,7 +75,7 @@ TEST_F(PlanBudgetTest, VmsBeyondTheLimitAreDeferredAndRetriesMakeProgress) {
 
 TEST_F(PlanBudgetTest, GangBeyondTheLimitIsRolledBack) {
   step_ = kLimit;
-  EXPECT_THAT(Place(4), ElementsAre(kNoFit, kConflict, kNoFit, kNoFit));
+  EXPECT_THAT(Place(4), ElementsAre(kConflict, kConflict, kConflict, kConflict));
   step_ = {};
   EXPECT_EQ(Place(4), std::vector(4, kOk));
 }

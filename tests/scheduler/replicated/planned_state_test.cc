@@ -2,8 +2,12 @@
 
 #include <gtest/gtest.h>
 
-#include "scheduler/replicated/leader/legacy_planner.h"
-#include "scheduler/replicated/legacy/judge.h"
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "memory_optimization/buffer_pool.h"
+#include "scheduler/replicated/leader/placement_planner.h"
 #include "tests/scheduler/replicated/recording_sink.h"
 #include "tests/scheduler/replicated/sample_commands.h"
 
@@ -13,28 +17,31 @@ namespace {
 class PlannedStateTest : public testing::Test {
  protected:
   PlannedStateTest() {
-    Apply(1, {RegisterNode(1, "n1"), CreateVm(2, "applied")});
-    planned_.CopyApplied();
+    CommitEntry(1, {RegisterNode(1, "n1"), CreateVm(2, "applied")}, machine_);
+    planner_.BeginTerm({1});
   }
 
-  void Apply(uint64_t index, std::initializer_list<Command> commands) {
+  void Apply(uint64_t index) {
     RecordingSink sink;
-    const memory::Buffer payload = PayloadOf(commands);
-    machine_.Apply({.term = {1}, .index = {index}}, payload.view(), sink);
+    machine_.Apply({.term = {1}, .index = {index}}, entries_.at(index).view(), sink);
   }
 
-  Outcome Plan(uint64_t index, const Command& command) {
-    planned_.BeginEntry({index});
-    return Execute(command, planned_);
+  Outcome Plan(uint64_t index, const std::string& request) {
+    entries_[index] = memory::BufferPool::Default().Acquire(4096).value();
+    planner_.Plan({index}, {request}, entries_[index]);
+    const absl::StatusOr<Request> decoded = DecodeRequest(request);
+    return decoded.ok() ? planned_.FindKnown(decoded->id).value().outcome : Outcome{};
   }
 
-  PlacementStateMachine machine_{{.limits = {.remembered_requests = 4}}};
-  LegacyPlanner planned_{machine_};
+  PlacementStateMachine machine_{{}};
+  PlacementPlanner planner_{machine_};
+  const PlannedState& planned_ = planner_.planned();
+  std::map<uint64_t, memory::Buffer> entries_;
 };
 
 TEST_F(PlannedStateTest, StartsAsWhatIsApplied) {
   EXPECT_TRUE(planned_.FindVm("applied").has_value());
-  EXPECT_TRUE(planned_.FindOutcome(RequestOf(2)).has_value());
+  EXPECT_TRUE(planned_.FindKnown(RequestOf(2)).has_value());
   EXPECT_EQ(planned_.vm_count(), 1u);
   EXPECT_EQ(planned_.next_vm_id(), VmId{2});
   EXPECT_EQ(planned_.ledger().fleet().view(NodeId{1}).used, kVmSize);
@@ -56,12 +63,12 @@ TEST_F(PlannedStateTest, ForgetsWhatHasBeenApplied) {
   Plan(2, CreateVm(3, "new"));
   Plan(3, DeleteVm(4, "new"));
   EXPECT_EQ(planned_.inflight(), 3u);
-  Apply(2, {CreateVm(3, "new")});
-  planned_.BeginEntry({4});
+  Apply(2);
+  Plan(4, "no request");
   EXPECT_EQ(planned_.inflight(), 2u);
   EXPECT_FALSE(planned_.FindVm("new").has_value()) << "its deletion is in flight";
-  Apply(3, {DeleteVm(4, "new")});
-  planned_.BeginEntry({5});
+  Apply(3);
+  Plan(5, "no request");
   EXPECT_EQ(planned_.inflight(), 0u);
   EXPECT_FALSE(planned_.FindVm("new").has_value());
 }
@@ -73,22 +80,10 @@ TEST_F(PlannedStateTest, ARequestInFlightIsAnsweredAndNotPlannedAgain) {
   EXPECT_EQ(planned_.vm_count(), 2u);
 }
 
-TEST_F(PlannedStateTest, ForgetsRequestsAsTheTableWillHaveForgottenThem) {
-  ASSERT_TRUE(planned_.FindOutcome(RequestOf(1)).has_value());
-  for (uint64_t i = 3; i <= 4; ++i) Plan(i, DeleteVm(i, "nobody"));
-  ASSERT_TRUE(planned_.FindOutcome(RequestOf(1)).has_value()) << "the fourth of four";
-  Plan(5, DeleteVm(5, "nobody"));
-  EXPECT_FALSE(planned_.FindOutcome(RequestOf(1)).has_value()) << "the fifth pushes it out";
-  EXPECT_TRUE(machine_.Read([](const ClusterState& state, raft::LogIndex) {
-    return state.FindOutcome(RequestOf(1)).has_value();
-  })) << "the applied table still has it";
-  for (uint64_t i = 6; i <= 7; ++i) Plan(i, DeleteVm(i, "nobody"));
-  EXPECT_FALSE(planned_.FindOutcome(RequestOf(3)).has_value()) << "in flight and pushed out";
-}
-
 TEST_F(PlannedStateTest, CopyAppliedDropsWhatIsInFlight) {
   Plan(2, CreateVm(3, "new"));
-  planned_.CopyApplied();
+  planner_.EndTerm();
+  planner_.BeginTerm({2});
   EXPECT_EQ(planned_.inflight(), 0u);
   EXPECT_FALSE(planned_.FindVm("new").has_value());
   EXPECT_EQ(planned_.next_vm_id(), VmId{2});
@@ -96,8 +91,8 @@ TEST_F(PlannedStateTest, CopyAppliedDropsWhatIsInFlight) {
 }
 
 TEST_F(PlannedStateTest, AnIndexThatFallsStopsTheProcess) {
-  planned_.BeginEntry({2});
-  EXPECT_DEATH(planned_.BeginEntry({2}), "index_ < index");
+  Plan(2, "no request");
+  EXPECT_DEATH(Plan(2, "no request"), "index_ < index");
 }
 
 }  // namespace

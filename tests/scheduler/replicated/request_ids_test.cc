@@ -70,22 +70,13 @@ class Replica {
   PlacementPlanner planner_;
 };
 
-class RequestIdsTest : public testing::TestWithParam<uint32_t> {
+class RequestIdsTest : public testing::Test {
  protected:
   explicit RequestIdsTest(size_t max_remembered = kMaxRememberedRequests)
       : max_remembered_(max_remembered) {
     for (auto& replica : replicas_) replica = std::make_unique<Replica>(now_, max_remembered_);
     replicas_[0]->planner().BeginTerm({term_});
     Ask({.op = RequestOp::kRegisterNode, .sequence = 1, .name = "n1", .client = 1});
-  }
-
-  void Raise() {
-    ++index_;
-    for (const auto& replica : replicas_) {
-      replica->machine().SetLevel({.raft = 1, .state_machine = GetParam()});
-    }
-    AskForOthers(1);  // the level holds from here on, and the leader learns of it
-    AskForOthers(1);  // the time runs
   }
 
   void Pass(int seconds) { now_ += std::chrono::seconds(seconds); }
@@ -144,20 +135,18 @@ class RequestIdsTest : public testing::TestWithParam<uint32_t> {
   std::string earlier_;  // what the latest id that was used again stands for
 };
 
-TEST_P(RequestIdsTest, AVmThatWasDeletedMeanwhileIsNotPlacedAgain) {
-  Raise();
+TEST_F(RequestIdsTest, AVmThatWasDeletedMeanwhileIsNotPlacedAgain) {
   const Asked create = {.sequence = 1};
   const Outcome first = Ask(create);
   ASSERT_EQ(first.code, OutcomeCode::kOk);
   ASSERT_EQ(Ask({.op = RequestOp::kDeleteVm, .sequence = 2}).code, OutcomeCode::kOk);
-  AskForOthers(kRequestTableBound + 1);
+  AskForOthers(raft::kRetainedRequests + 1);
   Pass(30);
   EXPECT_EQ(Ask(create), first);
   EXPECT_FALSE(Exists("vm"));
 }
 
-TEST_P(RequestIdsTest, AnIdThatStandsForAnotherRequestIsRefused) {
-  Raise();
+TEST_F(RequestIdsTest, AnIdThatStandsForAnotherRequestIsRefused) {
   ASSERT_EQ(Ask(Asked{.sequence = 1, .name = "first"}).code, OutcomeCode::kOk);
   EXPECT_EQ(Ask(Asked{.sequence = 1, .name = "second"}).code, OutcomeCode::kIdReused);
   EXPECT_EQ(earlier_, "3 first");
@@ -169,8 +158,7 @@ TEST_P(RequestIdsTest, AnIdThatStandsForAnotherRequestIsRefused) {
       << "the first one's own";
 }
 
-TEST_P(RequestIdsTest, TwoRequestsUnderOneIdInOneEntryAreToldApart) {
-  Raise();
+TEST_F(RequestIdsTest, TwoRequestsUnderOneIdInOneEntryAreToldApart) {
   const std::vector<Outcome> outcomes =
       Ask({BytesOf({.sequence = 1, .name = "a"}), BytesOf({.sequence = 1, .name = "b"}),
            BytesOf({.sequence = 1, .name = "a"})});
@@ -179,8 +167,7 @@ TEST_P(RequestIdsTest, TwoRequestsUnderOneIdInOneEntryAreToldApart) {
   EXPECT_EQ(outcomes[2], outcomes[0]);
 }
 
-TEST_P(RequestIdsTest, ARepeatedRequestIsKnownToTheNextLeader) {
-  Raise();
+TEST_F(RequestIdsTest, ARepeatedRequestIsKnownToTheNextLeader) {
   const Asked create = {.sequence = 5, .terms = Terms(4)};
   const Outcome first = Ask(create);
   Pass(20);
@@ -191,49 +178,34 @@ TEST_P(RequestIdsTest, ARepeatedRequestIsKnownToTheNextLeader) {
   EXPECT_FALSE(Exists("late"));
 }
 
-TEST_P(RequestIdsTest, WhatNobodyMayRepeatAnyMoreIsForgotten) {
-  Raise();
-  // Above level 1, a request without a retry window is retained for longer.
-  const Asked create = {
-      .sequence = 1, .terms = Terms(0, HasRecords(GetParam()) ? 120 - raft::kLateCopySeconds : 0)};
+TEST_F(RequestIdsTest, WhatNobodyMayRepeatAnyMoreIsForgotten) {
+  // A request without a retry window is retained for longer.
+  const Asked create = {.sequence = 1, .terms = Terms(0, 120 - raft::kLateCopySeconds)};
   ASSERT_EQ(Ask(create).code, OutcomeCode::kOk);
   ASSERT_EQ(Ask({.op = RequestOp::kDeleteVm, .sequence = 2}).code, OutcomeCode::kOk);
   Pass(121);
   EXPECT_EQ(Ask(create).vm_id, VmId{2}) << "a new request, which happens to have the old id";
 }
 
-TEST_P(RequestIdsTest, WhatWasRememberedBelowTheLevelIsKeptForTwoMinutes) {
+TEST_F(RequestIdsTest, ARequestWithoutARetryWindowOutlivesTwoMinutes) {
   const Asked create = {.sequence = 1};
   const Outcome first = Ask(create);
-  ASSERT_EQ(Ask({.op = RequestOp::kDeleteVm, .sequence = 2}).code, OutcomeCode::kOk);
-  Pass(100'000);
-  Raise();
+  for (int i = 0; i < 3; ++i) {
+    Pass(7200);
+    AskForOthers(1);
+  }
   EXPECT_EQ(Ask(create), first);
-  Pass(120);
-  EXPECT_EQ(Ask(create), first);
-  Pass(1);
-  // Above level 1, it stays while it is among the latest requests, as it did at level 0.
-  EXPECT_EQ(Ask(create).vm_id, HasRecords(GetParam()) ? first.vm_id : VmId{2});
 }
 
-TEST_P(RequestIdsTest, BelowTheLevelNothingChanges) {
-  const Outcome first = Ask({.sequence = 1, .name = "first", .terms = Terms(0)});
-  EXPECT_EQ(Ask({.sequence = 1, .name = "second", .terms = Terms(0)}), first);
-  EXPECT_EQ(replicas_[0]->Snapshot()[7], 1) << "format of the snapshot";
-}
-
-TEST_P(RequestIdsTest, SnapshotsFromBeforeAndBehindTheLevelGoOnAlike) {
+TEST_F(RequestIdsTest, ASnapshotKeepsWhatIsRemembered) {
   const Asked create = {.sequence = 1, .terms = Terms(0)};
   const Outcome first = Ask(create);
-  replicas_[1]->Restore(replicas_[0]->Snapshot());  // and is raised with the other
-  Raise();
+  replicas_[1]->Restore(replicas_[0]->Snapshot());
 
   Ask({.sequence = 2, .name = "b", .terms = Terms(1)});
   Ask({.sequence = 1, .name = std::string(kMaxNameBytes, 'c'), .client = 8});
   const std::string behind = replicas_[0]->Snapshot();
-  EXPECT_EQ(behind[7], static_cast<char>(GetParam() + 1)) << "format of the snapshot";
   replicas_[1]->Restore(behind);
-  replicas_[1]->machine().SetLevel({.raft = 1, .state_machine = GetParam()});
   EXPECT_EQ(replicas_[1]->Snapshot(), behind);
   ChangeLeader();
   EXPECT_EQ(Ask(create).code, OutcomeCode::kIdAnswered);
@@ -246,8 +218,7 @@ class RequestIdsAtTheBoundTest : public RequestIdsTest {
   RequestIdsAtTheBoundTest() : RequestIdsTest(1000) {}
 };
 
-TEST_P(RequestIdsAtTheBoundTest, NewRequestsAreRefusedAndOldOnesKnown) {
-  Raise();
+TEST_F(RequestIdsAtTheBoundTest, NewRequestsAreRefusedAndOldOnesKnown) {
   const Asked create = {.sequence = 1};
   const Outcome first = Ask(create);
   AskForOthers(1500);
@@ -258,8 +229,7 @@ TEST_P(RequestIdsAtTheBoundTest, NewRequestsAreRefusedAndOldOnesKnown) {
   EXPECT_EQ(Ask(Asked{.sequence = 2, .name = "new"}).code, OutcomeCode::kOk) << "the same id";
 }
 
-TEST_P(RequestIdsAtTheBoundTest, AClientThatSaysWhatItHasNeverReachesIt) {
-  Raise();
+TEST_F(RequestIdsAtTheBoundTest, AClientThatSaysWhatItHasNeverReachesIt) {
   for (uint64_t sequence = 1; sequence <= 5000; ++sequence) {
     ASSERT_EQ(Ask({.op = RequestOp::kDeleteVm,
                    .sequence = sequence,
@@ -269,9 +239,6 @@ TEST_P(RequestIdsAtTheBoundTest, AClientThatSaysWhatItHasNeverReachesIt) {
               OutcomeCode::kNotFound);
   }
 }
-
-INSTANTIATE_TEST_SUITE_P(FeatureLevel, RequestIdsTest, testing::Values(1U, 2U));
-INSTANTIATE_TEST_SUITE_P(FeatureLevel, RequestIdsAtTheBoundTest, testing::Values(1U, 2U));
 
 }  // namespace
 }  // namespace blixard::scheduler

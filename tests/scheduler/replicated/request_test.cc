@@ -27,8 +27,8 @@ Request WithTerms(Request request) {
   return request;
 }
 
-Request WithReplaceRules(Request request) {
-  request.replace_rules = {.kept_traits = 0x3000, .may_take_over = true};
+Request WithKeptTraits(Request request) {
+  request.kept_traits = 0x3000;
   return request;
 }
 
@@ -44,12 +44,12 @@ void ExpectSame(const Request& left, const Request& right) {
   EXPECT_EQ(left.name, right.name);
   EXPECT_EQ(left.resources, right.resources);
   EXPECT_EQ(left.terms, right.terms);
-  EXPECT_EQ(left.replace_rules, right.replace_rules);
+  EXPECT_EQ(left.kept_traits, right.kept_traits);
 }
 
 TEST(RequestTest, ComesBackAsItWasWritten) {
   std::vector<Request> requests = Samples();
-  requests.push_back(WithReplaceRules(Samples().front()));
+  requests.push_back(WithKeptTraits(Samples().front()));
   for (const Request& request : Samples()) requests.push_back(WithTerms(request));
   for (const Request& request : requests) {
     const std::string bytes = Encode(request);
@@ -103,7 +103,7 @@ TEST(RequestTest, EveryTruncationIsRefused) {
 
 TEST(RequestTest, FlippedBytesAreRefusedOrDecodeToAValidRequest) {
   std::vector<Request> requests = Samples();
-  requests.push_back(WithReplaceRules(Samples().front()));
+  requests.push_back(WithKeptTraits(Samples().front()));
   requests.push_back(WithTerms(Samples().front()));
   for (const Request& request : requests) {
     const std::string good = Encode(request);

@@ -1,18 +1,16 @@
-// Requests and commands as the tests of this folder write them.
+// Requests as the tests of this folder write them.
 #ifndef BLIXARD_TESTS_SCHEDULER_REPLICATED_SAMPLE_COMMANDS_H_
 #define BLIXARD_TESTS_SCHEDULER_REPLICATED_SAMPLE_COMMANDS_H_
 
 #include <cstdint>
-#include <initializer_list>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
-#include "absl/types/span.h"
-#include "memory_optimization/buffer_pool.h"
-#include "scheduler/core/inventory.h"
-#include "scheduler/core/resources.h"
-#include "scheduler/replicated/format/command.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/replicated/format/outcome.h"
 #include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::scheduler {
 
@@ -23,23 +21,15 @@ inline constexpr Resources kVmSize = {.vcpu_milli = 1000, .memory_mib = 1024, .d
 // The request ids of one client, in order.
 inline RequestId RequestOf(uint64_t sequence) { return {.client_id = 7, .sequence = sequence}; }
 
-struct NodeChoice {
-  uint32_t node = 1;
-  uint64_t registration = 1;
-};
+// Encoded requests.
+std::string RegisterNode(uint64_t sequence, absl::string_view name);
+std::string RemoveNode(uint64_t sequence, absl::string_view name);
+std::string CreateVm(uint64_t sequence, absl::string_view name);
+std::string DeleteVm(uint64_t sequence, absl::string_view name);
 
-Command RegisterNode(uint64_t sequence, absl::string_view name);
-Command RemoveNode(uint64_t sequence, absl::string_view name);
-Command CreateVm(uint64_t sequence, absl::string_view name, NodeChoice choice = {});
-Command CreateWithoutFit(uint64_t sequence, absl::string_view name);
-Command DeleteVm(uint64_t sequence, absl::string_view name);
-Command CompareDigest(const Checkpoint& checkpoint);
-
-// The payload of an entry that holds the commands.
-memory::Buffer PayloadOf(std::initializer_list<Command> commands);
-
-// The bytes of the request that such a command answers.
-std::string RequestBytes(const Command& command);
+// Plans one entry, as a new leader would, and applies it. Returns the outcomes.
+std::vector<Outcome> CommitEntry(uint64_t index, const std::vector<std::string>& requests,
+                                 PlacementStateMachine& machine);
 
 }  // namespace blixard::scheduler
 

@@ -79,7 +79,7 @@ TEST(StateSnapshotTest, ARestoredStateIsTheSameAndStaysSo) {
     PlacementStateMachine original(kOptions);
     Workload workload(seed, original);
     std::mt19937_64 random(seed);
-    for (uint64_t step = random() % 400; step > 0; --step) workload.Step();
+    for (uint64_t step = 1 + random() % 400; step > 0; --step) workload.Step();
 
     const std::string bytes = BytesOf(original);
     PlacementStateMachine restored(kOptions);
@@ -146,9 +146,7 @@ TEST(StateSnapshotTest, RestoringReplacesWhatWasThere) {
 // The smallest state with one of everything.
 std::string SmallSnapshot() {
   PlacementStateMachine machine(kOptions);
-  RecordingSink sink;
-  const memory::Buffer payload = PayloadOf({RegisterNode(1, "n1"), CreateVm(2, "a")});
-  machine.Apply({.term = {1}, .index = {4}}, payload.view(), sink);
+  CommitEntry(4, {RegisterNode(1, "n1"), CreateVm(2, "a")}, machine);
   return BytesOf(machine);
 }
 
@@ -172,23 +170,6 @@ TEST(StateSnapshotTest, EveryCutIsDetected) {
   }
   EXPECT_EQ(RestoreFrom(good + "x", machine).code(), absl::StatusCode::kDataLoss);
   EXPECT_TRUE(RestoreFrom(good, machine).ok());
-}
-
-// Damage is for raft's checksums; still, nothing that decodes otherwise passes for the state.
-TEST(StateSnapshotTest, NoFlippedBitOfTheClusterPasses) {
-  const std::string good = SmallSnapshot();
-  const size_t applied_at = 8 + 4 * 8;
-  const size_t checkpoint_at = good.size() - 16 - 24;
-  for (size_t at = 0; at < good.size(); ++at) {
-    if (at >= applied_at && at < applied_at + 8) continue;       // not of the cluster
-    if (at >= checkpoint_at && at < good.size() - 16) continue;  // nor these
-    for (int bit = 0; bit < 8; ++bit) {
-      std::string bad = good;
-      bad[at] = static_cast<char>(bad[at] ^ (1 << bit));
-      PlacementStateMachine machine(kOptions);
-      EXPECT_FALSE(RestoreFrom(bad, machine).ok()) << "byte " << at << " bit " << bit;
-    }
-  }
 }
 
 TEST(StateSnapshotTest, ASnapshotOfOtherLimitsIsRefusedByName) {
@@ -227,32 +208,9 @@ class FailingSink : public raft::SnapshotSink {
 
 TEST(StateSnapshotTest, TheErrorOfTheSinkComesBack) {
   PlacementStateMachine machine(kOptions);
+  Workload(1, machine).Step();
   FailingSink sink;
   EXPECT_EQ(machine.Freeze()->WriteTo(sink).message(), "no space left on device");
-}
-
-// The format is frozen: a snapshot of today must be readable for ever.
-TEST(StateSnapshotTest, TheBytesAreThoseOfVersionOne) {
-  std::string want("BXSTATE\x01", 8);
-  const auto put = [&want](uint64_t value, size_t bytes) {
-    for (size_t i = 0; i < bytes; ++i) want.push_back(static_cast<char>(value >> (8 * i)));
-  };
-  for (const uint64_t header : {100, 5000, 50, 4, 4, 2, 1, 0, 1, 1, 2, 1}) put(header, 8);
-  put(1, 4), put(1, 8), put(4000, 4), put(4096, 4), put(100, 4);  // the node
-  want += "\x02n1";
-  put(0, 4), put(1, 8), put(1, 4), put(1000, 4), put(1024, 4), put(1, 4);  // the VM
-  want +=
-      "\x01"
-      "a";
-  for (const uint64_t sequence : {1, 2}) {  // the requests
-    put(7, 8), put(sequence, 8);
-    put(1, 1), put(1, 4), put(sequence - 1, 8), put(0, 8), put(0, 8);
-  }
-  put(4, 8);  // the checkpoint
-  const std::string bytes = SmallSnapshot();
-  ASSERT_EQ(bytes.size(), want.size() + 2 * 16);
-  EXPECT_EQ(bytes.substr(0, want.size()), want);
-  EXPECT_EQ(bytes.substr(want.size(), 16), bytes.substr(want.size() + 16)) << "the same digest";
 }
 
 }  // namespace

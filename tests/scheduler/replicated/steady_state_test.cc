@@ -45,14 +45,12 @@ constexpr size_t kLag = 4;  // entries planned and not yet applied
 // the purpose.
 class SteadyLeader {
  public:
-  enum class Clients { kOfOldGroup, kSilent, kWithTerms, kWithNeeds };
+  enum class Clients { kSilent, kWithTerms, kWithNeeds };
 
-  explicit SteadyLeader(Clients clients = Clients::kOfOldGroup) : clients_(clients) {
-    if (clients != Clients::kOfOldGroup)
-      machine_.SetLevel({.raft = 1, .state_machine = kNewestLevel});
+  explicit SteadyLeader(Clients clients = Clients::kWithTerms) : clients_(clients) {
     planner_.BeginTerm({1});
     for (uint64_t i = 0; i < kNodes; ++i) {
-      requests_[i % kBatch] = RequestBytes(RegisterNode(++sequence_, absl::StrCat("node-", i)));
+      requests_[i % kBatch] = RegisterNode(++sequence_, absl::StrCat("node-", i));
       Run({&requests_[i % kBatch], 1});
     }
   }
@@ -77,8 +75,7 @@ class SteadyLeader {
 
   // Replaces the nodes by one whose memory `idle` books in full. Returns their measured load.
   LoadSummary Overbook(absl::Span<const std::string> idle) {
-    for (uint64_t i = 0; i < kNodes; ++i)
-      Run({RequestBytes(RemoveNode(++sequence_, absl::StrCat("node-", i)))});
+    for (uint64_t i = 0; i < kNodes; ++i) Run({RemoveNode(++sequence_, absl::StrCat("node-", i))});
     const auto memory_mib = static_cast<uint32_t>(idle.size()) * kVmSize.memory_mib;
     const NodeSpec node = {.name = "overbooked",
                            .capacity = {1'000'000, memory_mib, 1000},

@@ -70,20 +70,6 @@ TEST(VmBatchTest, OtherBytesAreRefused) {
       Read(Write({{.name = "a", .needs = std::string(kMaxSpecBytes + 1, 'x')}}, 0)).empty());
 }
 
-TEST(VmDecisionsTest, EachKeepsItsOwn) {
-  std::string bytes;
-  VmDecisions::Reset(3, bytes);
-  VmDecisions::Set(0, {.node = NodeId{7}, .registration = RegistrationId{9}}, bytes);
-  VmDecisions::Set(2, {.misfit = Misfit::kGroup}, bytes);
-  NodeReasons reasons = {.nodes = 4, .nearest = NodeId{3}};
-  reasons.reasons[5] = 4;
-  VmDecisions::SetReasons(reasons, bytes);
-  EXPECT_EQ(VmDecisions::Get(0, bytes).registration, RegistrationId{9});
-  EXPECT_EQ(VmDecisions::Get(1, bytes).node, kNoNode);
-  EXPECT_EQ(VmDecisions::Get(2, bytes).misfit, Misfit::kGroup);
-  EXPECT_EQ(VmDecisions::GetReasons(bytes), reasons);
-}
-
 // Texts stand at the end, so that only what has none says where it ends.
 TEST(UpdatesTest, OnlyWhatIsGivenChanges) {
   const std::vector<NodeUpdate> nodes = {{},

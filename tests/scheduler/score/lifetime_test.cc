@@ -65,7 +65,7 @@ TEST_F(LifetimeTest, ForgetsTheLifetimesOfDeletedVms) {
   }
 }
 
-TEST_F(LifetimeTest, NodeEndsWithItsLastVmExceptAtTheLegacyLevels) {
+TEST_F(LifetimeTest, NodeEndsWithItsLastVm) {
   const NodeId node = AddBusyNode(1, 1);
   memory::SplitMix random(1);
   for (int step = 0; step < 500; ++step) {
@@ -81,9 +81,6 @@ TEST_F(LifetimeTest, NodeEndsWithItsLastVmExceptAtTheLegacyLevels) {
       end = std::max(end, vm.until == 0 ? UINT32_MAX : vm.until);
     ASSERT_EQ(scheduler_.fleet().expected_end(0), end);
   }
-  Fleet legacy = scheduler_.fleet();
-  legacy.SetLegacyEnds(true);
-  EXPECT_EQ(legacy.expected_end(0), 8U);
 }
 
 TEST_F(LifetimeTest, AvoidsStrandingCapacity) {

@@ -5,8 +5,6 @@
 #include <array>
 #include <utility>
 
-#include "scheduler/replicated/format/entry_codec.h"
-
 namespace blixard::scheduler {
 namespace {
 
@@ -44,16 +42,12 @@ memory::Buffer PlacementPassenger::PlanPlacement(raft::LogIndex index) {
 }
 
 void PlacementPassenger::ApplyPlacement(raft::EntryId id, absl::string_view entry) {
-  if (HoldsDecisions(entry)) {
-    CHECK_GE(placement_.level(), 2U) << "a member of the old version could not apply this";
-    if (!rules_) placement_.Read([&](const ClusterState& state, auto) { rules_.emplace(state); });
-    tally_.checked_decisions += rules_->Follow(entry);
-  }
+  if (!rules_) placement_.Read([&](const ClusterState& state, auto) { rules_.emplace(state); });
+  tally_.checked_decisions += rules_->Follow(entry);
   TallySink tally(tally_);
   placement_.Apply(id, entry, tally);
   placement_.Read([&](const ClusterState& state, raft::LogIndex) {
     CHECK_LE(state.level(), placement_.level());
-    ++tally_.entries[state.level()];
     if (id.index.value % 16 == 0) CHECK(state.digest() == state.ComputeDigestFromScratch());
   });
 }

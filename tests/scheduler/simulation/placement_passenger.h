@@ -4,7 +4,6 @@
 #ifndef BLIXARD_TESTS_SCHEDULER_SIMULATION_PLACEMENT_PASSENGER_H_
 #define BLIXARD_TESTS_SCHEDULER_SIMULATION_PLACEMENT_PASSENGER_H_
 
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -28,7 +27,6 @@ namespace blixard::scheduler {
 
 // What came of the requests, over all replicas and worlds.
 struct Tally : std::map<OutcomeCode, uint64_t> {
-  std::array<uint64_t, kNewestLevel + 1> entries{};  // by the feature level of the state
   uint64_t checked_decisions = 0;
 };
 
@@ -47,7 +45,7 @@ class PlacementPassenger final : public CombinedMachine {
   raft::LogClock::TimePoint now_;  // a second later for each entry that is planned
 
   RandomRequests requests_;
-  std::optional<RuleChecker> rules_;  // from the first entry of level 2 after a start or restore
+  std::optional<RuleChecker> rules_;  // from the first entry after a start or restore
 };
 
 }  // namespace blixard::scheduler

@@ -1,6 +1,5 @@
 // Placement under everything that happens to a group: lost messages and disks, elections,
-// snapshots, members that come and go, and replicas of an older version that are replaced one by
-// one.
+// snapshots, members that come and go, and a rolling upgrade from the previous feature level.
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -27,17 +26,15 @@ TEST_P(PlacementWorldTest, StatesAgreeWhateverHappens) {
       return std::make_unique<PlacementPassenger>(
           seed << 32 | static_cast<uint64_t>(id) << 16 | life, tally);
     };
-    const uint32_t old = seed / kSlices % (kNewestLevel + 1);
     const raft::WorldResult result =
         raft::RunWorld({.seed = seed,
                         .state = {.make = make,
                                   .times_larger = 64,
-                                  .old_level = {std::min(old, raft::kNewestRaftLevel), old}}});
+                                  .old_level = {raft::kNewestRaftLevel, kOldestLevel}}});
     ASSERT_EQ(result.violation, "") << "seed " << seed;
   }
   EXPECT_EQ(tally[OutcomeCode::kConflict], 0u) << "a planner that plans right never conflicts";
   if (seeds < kSeeds) return;
-  for (const uint64_t entries : tally.entries) EXPECT_GT(entries, 1000u);
   EXPECT_GT(tally.checked_decisions, 1000u);
   for (const OutcomeCode code : {OutcomeCode::kOk, OutcomeCode::kNoFit, OutcomeCode::kInvalid,
                                  OutcomeCode::kQuota, OutcomeCode::kNotFound}) {

@@ -6,7 +6,7 @@
 
 namespace blixard::scheduler::lifecycle {
 
-// Draws the owner ID, unless the cluster has one or is below feature level 6.
+// Draws the owner ID, unless the cluster has one.
 void EnsureOwner(Editor& editor);
 
 // For a join. Either records the command's host in `record`, which the caller stores, or stores its
@@ -14,7 +14,7 @@ void EnsureOwner(Editor& editor);
 bool BindHost(Editor& editor, NodeId node, stored::NodeRecord& record);
 
 // Lets the VM take the domain and disks that exist without a mark.
-void ClaimUnmarked(const Editor& editor, stored::VmRecord& vm);
+void ClaimUnmarked(stored::VmRecord& vm);
 
 }  // namespace blixard::scheduler::lifecycle
 

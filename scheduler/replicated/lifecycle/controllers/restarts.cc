@@ -143,7 +143,7 @@ bool FollowGuest(Editor& editor, PlacedVmRecord& guest, NodeId node, PowerState 
     guest.record.clear_stopped();
     state = PowerState::kRunning;
   }
-  if (const auto hold = MakeShrinkHold(editor, guest, running);
+  if (const auto hold = MakeShrinkHold(guest, running);
       hold && state == PowerState::kRunning && HasAgent(editor.table().node(node)))
     editor.Put(editor.NextId(), *hold);
   Reassign(state, guest.record);

@@ -15,7 +15,7 @@ namespace blixard::scheduler::lifecycle {
 // The larger of the requested and the reported size.
 uint32_t BookedGibOf(const stored::Disks& disks);
 
-// Whether the cluster tracks the disks of a placed VM, from feature level 6 on.
+// Whether the cluster tracks the disks of a placed VM.
 bool HasDisks(const LifecycleTable& table, const VmRef& vm);
 // The record of a placed VM as it should be, after `report`. Without a stored one, it books
 // nothing.

@@ -181,7 +181,7 @@ class Editor {
   void Put(uint64_t id, const stored::Policy& policy);
   void Put(uint64_t id, const stored::MaintenanceOrder& order);
   void Put(const stored::ClusterRecord& cluster);
-  // Unlike Cordon, this can be part of any decision. From feature level 5.
+  // Unlike Cordon, this can be part of any decision.
   void PutCordon(NodeId id, bool cordoned);
   // Returns the value for VmRecord::cpu. The caller must store a VM with it.
   uint64_t InternCpu(const std::string& features);

@@ -37,9 +37,8 @@ void WarnOfTwoCopies(Editor& editor, NodeId node, uint64_t operation, stored::Vm
 // What the guest's host runs: more than the VM's size after a shrink, until the guest has stopped.
 Resources RunningSizeOf(const Editor& editor, const PlacedVmRecord& guest);
 // The hold for the part of `running` that exceeds the VM's size, if any. It books the node, the
-// VM's NUMA cells and, from level 8, the tenant's quota.
-std::optional<stored::Hold> MakeShrinkHold(const Editor& editor, const PlacedVmRecord& guest,
-                                           const Resources& running);
+// VM's NUMA cells and the tenant's quota.
+std::optional<stored::Hold> MakeShrinkHold(const PlacedVmRecord& guest, const Resources& running);
 
 // Erases the reservation slots or nominations of an operation.
 void EraseHoldsOf(Editor& editor, uint64_t operation);

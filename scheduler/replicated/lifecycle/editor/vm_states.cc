@@ -64,7 +64,7 @@ Action ActionFor(const LifecycleTable& table, uint64_t id, const stored::VmRecor
   if (IsMigrating(vm)) return MigrationAction(vm, node);
   if (!IsOrderedToRun(vm)) return Action::kStop;
   if (IsBlocked(vm) && vm.observed() != stored::VM_RUNNING) return Action::kObserve;
-  // An older agent would ignore the fields that it does not know.
+  // An agent would ignore the fields that it does not support.
   if (!FindLack(table, node, NeedsToStart(vm)).empty()) return Action::kObserve;
   if (BelongsToOriginal(table, id)) return Action::kObserve;
   return table.is_restoring() || FindStrayCopy(table, id) != kNoNode ? Action::kObserve
