@@ -30,15 +30,6 @@ absl::Status CheckKnown(const FeatureLevel& known, const FeatureLevel& group);
 // 1: the group has an identity (configuration.h), and every voter has stored something once.
 inline constexpr uint32_t kNewestRaftLevel = 1;
 
-// As one number, for a message: raft's level in the lower half.
-constexpr uint64_t Packed(const FeatureLevel& level) {
-  return uint64_t{level.state_machine} << 32 | level.raft;
-}
-constexpr FeatureLevel UnpackedLevel(uint64_t packed) {
-  return {.raft = static_cast<uint32_t>(packed),
-          .state_machine = static_cast<uint32_t>(packed >> 32)};
-}
-
 // What both know.
 inline FeatureLevel CommonLevel(const FeatureLevel& a, const FeatureLevel& b) {
   return {.raft = std::min(a.raft, b.raft),

@@ -71,7 +71,7 @@ void RawNode::HearOfLoss(const Message& message) {
 void RawNode::AcceptAppend(const Message& append, LogIndex match) {
   Message& reply = SendAfterPersist(MessageType::kAppendReply, append.from);
   reply.log.index = match;
-  reply.commit.value = Packed(state_.WantedLevel());
+  reply.set_offered_level(state_.WantedLevel());
   reply.context = append.context;
   reply.lost_data = lost_data_;
 }
@@ -88,7 +88,7 @@ void RawNode::RejectAppend(const Message& append) {
   reply.wants_snapshot = state_.configuration.IsEmpty();
   reply.rejected_index = append.log.index;
   reply.log = {.term = state_.log.TermAt(hint), .index = hint};
-  reply.commit.value = Packed(state_.WantedLevel());
+  reply.set_offered_level(state_.WantedLevel());
   reply.context = append.context;
   // Who has no configuration says enough by that, and may have been told for somebody else.
   reply.lost_data = lost_data_ && !state_.configuration.IsEmpty();
@@ -123,7 +123,7 @@ void RawNode::HandleHeartbeat(const Message& heartbeat) {
   Message& reply = SendNow(MessageType::kHeartbeatReply, heartbeat.from);
   reply.reject = !VouchesFor(heartbeat.commit);
   reply.urgent = heartbeat.urgent;
-  if (in_term_.verified > LogIndex{0}) SetFoundingMark(kNoIdentity, reply);  // see SendHeartbeats
+  if (in_term_.verified > LogIndex{0}) reply.set_founding_mark(kNoIdentity);  // see SendHeartbeats
   reply.wants_snapshot = state_.configuration.IsEmpty();
   // Who may have forgotten a vote cannot say who leads.
   const bool may_confirm = !lost_data_ && !state_.configuration.IsEmpty();

@@ -16,25 +16,15 @@
 #ifndef BLIXARD_RAFT_CORE_FOUNDING_H_
 #define BLIXARD_RAFT_CORE_FOUNDING_H_
 
-#include <cstdint>
-
 #include "raft/core/message.h"
 #include "raft/core/raft_log.h"
 #include "raft/core/types.h"
 
 namespace blixard::raft {
 
-// The sender's identity, or else its founding mark, or kNoIdentity. The mark travels in
-// `rejected_index`, which released versions read only in a rejection of an append.
+// The sender's identity, or else its founding mark, or kNoIdentity.
 inline GroupIdentity OriginOf(const Message& message) {
-  const bool rejects_append = message.type == MessageType::kAppendReply && message.reject;
-  if (message.identity != kNoIdentity || rejects_append) return message.identity;
-  return GroupIdentity{message.rejected_index.value};
-}
-
-// For a message whose identity has been set.
-inline void SetFoundingMark(GroupIdentity mark, Message& message) {
-  if (message.identity == kNoIdentity) message.rejected_index.value = static_cast<uint64_t>(mark);
+  return message.identity != kNoIdentity ? message.identity : message.founding_mark();
 }
 
 // Whether the log proves that the group has committed its first entry.

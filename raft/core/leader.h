@@ -99,7 +99,7 @@ class Leader {
   bool IsAlone() const { return self_ != nullptr && members_.size() == 1; }
   Message& Send(MessageType type, ReplicaId to) {
     Message& message = state_.Send(state_.ready.now(), type, to);
-    SetFoundingMark(state_.founding_mark, message);  // also before it is final
+    message.set_founding_mark(state_.founding_mark);  // also before it is final
     return message;
   }
   bool QuorumIsActive() const;

@@ -83,7 +83,7 @@ void Leader::SendHeartbeats() {
     // Bundles of heartbeats have no field for the mark, so it is omitted between replicas whose
     // logs are known to match. One that has restarted on another disk puts its own mark in the
     // reply.
-    if (member.progress.IsReplicating(state_.ticks)) SetFoundingMark(kNoIdentity, heartbeat);
+    if (member.progress.IsReplicating(state_.ticks)) heartbeat.set_founding_mark(kNoIdentity);
     heartbeat.commit = std::min(member.progress.match(), commit);
     heartbeat.context = round;
     heartbeat.lost_data = HasLostData(member);
@@ -98,7 +98,7 @@ void Leader::HandleAppendReply(const Message& reply) {
   // Answers to who had this id before it was removed and added again say nothing of this one.
   if (!progress.Knows(reply.context)) return;
   progress.SetActiveUntil(state_.ActiveUntil());
-  member->newest_level = UnpackedLevel(reply.commit.value);
+  member->newest_level = reply.offered_level();
   if (reply.lost_data) progress.OnLostData();
   if (reply.reject) {
     // No append can verify a part of the log that has been compacted here.

@@ -8,6 +8,7 @@
 
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/entry.h"
+#include "raft/core/feature_level.h"
 #include "raft/core/types.h"
 
 namespace blixard::raft {
@@ -21,9 +22,7 @@ enum class MessageType : uint8_t {
   kVoteReply = 4,  // reject; log = an entry that is committed
   kAppend = 5,     // log = entry before `entries`; commit; entries; context = session; lost_data
   // log.index = last matching index; or reject: log = hint, rejected_index, wants_snapshot;
-  // context = that of the append or snapshot it answers; lost_data = the sender's; commit = the
-  // newest level that the sender would have its group raised to, Packed (feature_level.h): versions
-  // that know no levels leave that 0, and look at nothing there
+  // context = that of the append or snapshot it answers; lost_data = the sender's; offered_level()
   kAppendReply = 6,
   // commit (already capped at what the receiver is known to match); context = round; urgent;
   // lost_data, which only who has no configuration believes: it tells no session
@@ -57,13 +56,32 @@ struct Message {
   ReplicaId from = kNoReplica;
   ReplicaId to = kNoReplica;
   Term term;
-  EntryId log;  // see MessageType
-  LogIndex commit;
-  // kAppendReply with reject: the log.index of the refused append. Otherwise see founding.h.
+  EntryId log;      // see MessageType
+  LogIndex commit;  // see MessageType; in a kAppendReply it stores offered_level()
+  // kAppendReply with reject: the log.index of the refused append. Otherwise founding_mark().
   LogIndex rejected_index;
   uint64_t context = 0;        // see MessageType
   std::vector<Entry> entries;  // contiguous; keeps its capacity when the message is reused
   memory::Buffer payload;      // kSnapshot only
+
+  // Of a kAppendReply: the newest level that the sender would have its group raised to.
+  FeatureLevel offered_level() const {
+    return {.raft = static_cast<uint32_t>(commit.value),
+            .state_machine = static_cast<uint32_t>(commit.value >> 32)};
+  }
+  void set_offered_level(const FeatureLevel& level) {
+    commit.value = uint64_t{level.state_machine} << 32 | level.raft;
+  }
+
+  // The sender's founding mark (founding.h), or kNoIdentity. A rejection of an append has none.
+  GroupIdentity founding_mark() const {
+    const bool rejects_append = type == MessageType::kAppendReply && reject;
+    return rejects_append ? kNoIdentity : GroupIdentity{rejected_index.value};
+  }
+  // Set `identity` first: a message that has one carries no mark.
+  void set_founding_mark(GroupIdentity mark) {
+    if (identity == kNoIdentity) rejected_index.value = static_cast<uint64_t>(mark);
+  }
 
   void Reset();  // as constructed, but keeps the capacity of `entries`
 };

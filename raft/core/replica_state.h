@@ -68,7 +68,7 @@ struct ReplicaState {
     message.type = type;
     message.cluster = config.cluster;
     message.identity = identity();
-    SetFoundingMark(origin(), message);
+    message.set_founding_mark(origin());
     message.from = config.id;
     message.to = to;
     message.term = term;

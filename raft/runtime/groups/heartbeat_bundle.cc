@@ -107,7 +107,7 @@ bool HeartbeatBundle::CanCarry(const Message& message) {
   if (message.type != MessageType::kHeartbeat && !is_reply) return false;
   return !message.urgent && !message.force && !message.wants_snapshot && message.entries.empty() &&
          message.payload.size() == 0 && message.log == EntryId{} &&
-         message.rejected_index == LogIndex{0};
+         message.founding_mark() == kNoIdentity;
 }
 
 void HeartbeatBundle::Add(const Message& message) {

@@ -61,7 +61,7 @@ inline Message MakePeerNote(const RawNodeConfig& from, GroupIdentity origin, con
   message.to = note.peer;
   // Not as an identity, which would tell an empty replica of an older release that it has lost
   // data.
-  SetFoundingMark(origin, message);
+  message.set_founding_mark(origin);
   message.context =
       uint64_t{note.count} << 32 | uint64_t{note.flags} << 16 | static_cast<uint64_t>(note.kind);
   message.log = {.term = Term{note.values[0]}, .index = LogIndex{note.values[1]}};
