@@ -110,9 +110,9 @@ class LogStorage {
   // none.
   virtual absl::Status InstallSnapshot(EntryId last, const HardState& hard_state) = 0;
 
-  // Replaces RecoveredLog::founding_mark, durably when this returns. With the default, a replica
+  // Replaces RecoveredLog::founding_mark, durably when this returns. Without the mark, a replica
   // that restarts before its group has an identity can be taken for a member of another group.
-  virtual absl::Status SaveFoundingMark(GroupIdentity /*mark*/) { return absl::OkStatus(); }
+  virtual absl::Status SaveFoundingMark(GroupIdentity mark) = 0;
 
   // From any thread, beside everything else; one call at a time. Does one bounded piece of what
   // would otherwise keep an Append waiting: fills the next segment, returns files of no further

@@ -41,6 +41,7 @@ class ScriptedStorage final : public LogStorage {
   absl::Status Sync() override { return answer_; }
   absl::Status CompactThrough(EntryId) override { return answer_; }
   absl::Status InstallSnapshot(EntryId, const HardState&) override { return answer_; }
+  absl::Status SaveFoundingMark(GroupIdentity) override { return answer_; }
   bool PrepareStep() override { return false; }
   bool WantsPrepare() const override { return false; }
   LogSpace space() const override { return {}; }

@@ -64,6 +64,7 @@ class NoStorage : public LogStorage {
   absl::Status Sync() override { return absl::OkStatus(); }
   absl::Status CompactThrough(EntryId) override { return absl::OkStatus(); }
   absl::Status InstallSnapshot(EntryId, const HardState&) override { return absl::OkStatus(); }
+  absl::Status SaveFoundingMark(GroupIdentity) override { return absl::OkStatus(); }
   bool PrepareStep() override { return false; }
   bool WantsPrepare() const override { return false; }
   LogSpace space() const override { return {}; }

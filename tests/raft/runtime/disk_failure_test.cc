@@ -49,6 +49,9 @@ class FailingStorage : public LogStorage {
   absl::Status InstallSnapshot(EntryId last, const HardState& hard_state) override {
     return storage_.InstallSnapshot(last, hard_state);
   }
+  absl::Status SaveFoundingMark(GroupIdentity mark) override {
+    return storage_.SaveFoundingMark(mark);
+  }
   bool PrepareStep() override { return storage_.PrepareStep(); }
   bool WantsPrepare() const override { return storage_.WantsPrepare(); }
   LogSpace space() const override { return storage_.space(); }

@@ -26,6 +26,7 @@ class SizedLog final : public LogStorage, LogHistory {
   absl::Status Sync() override { return Unused(); }
   absl::Status CompactThrough(EntryId) override { return Unused(); }
   absl::Status InstallSnapshot(EntryId, const HardState&) override { return Unused(); }
+  absl::Status SaveFoundingMark(GroupIdentity /*mark*/) override { return Unused(); }
   bool PrepareStep() override { return false; }
   bool WantsPrepare() const override { return false; }
   LogStorageStats stats() const override { return {}; }

@@ -71,6 +71,9 @@ struct SlowSyncLog : raft::LogStorage {
   absl::Status InstallSnapshot(raft::EntryId last, const raft::HardState& state) override {
     return log.InstallSnapshot(last, state);
   }
+  absl::Status SaveFoundingMark(raft::GroupIdentity mark) override {
+    return log.SaveFoundingMark(mark);
+  }
   bool PrepareStep() override { return log.PrepareStep(); }
   bool WantsPrepare() const override { return log.WantsPrepare(); }
   raft::LogSpace space() const override { return log.space(); }
