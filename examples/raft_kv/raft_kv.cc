@@ -3,8 +3,8 @@
 #include <grpcpp/grpcpp.h>
 
 #include <CLI/CLI.hpp>
+#include <csignal>
 #include <deque>
-#include <iostream>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -12,16 +12,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "examples/raft_kv/key_value.grpc.pb.h"
-#include "examples/raft_kv/key_value.pb.h"
 #include "raft/runtime/blocking_calls.h"
 #include "raft/runtime/leadership_listener.h"
 #include "raft/runtime/local_transport.h"
 #include "raft/runtime/replica_on_disk.h"
 #include "raft/runtime/string_state_machine.h"
-#include "rpc/daemon/termination.h"
 #include "rpc/transport/grpc_transport.h"
 #include "rpc/transport/tcp_transport.h"
 
@@ -97,7 +94,7 @@ class KeyValueReplica final : public KeyValue::Service, raft::LeadershipListener
     config.max_retained_bytes = 1;
     config.forwards_proposals = true;  // so every replica takes writes
     auto started = raft::ReplicaOnDisk::Start(
-        config, {.directory = absl::StrCat(flags.directory, "-", id)},
+        config, {.directory = flags.directory + "-" + std::to_string(id)},
         {.transport = transport, .state_machine = map_, .leadership = this},
         [](const absl::Status& failure) { LOG(FATAL) << "the disk failed: " << failure; });
     if (!started.ok()) return started.status();
@@ -141,7 +138,7 @@ class KeyValueReplica final : public KeyValue::Service, raft::LeadershipListener
 };
 
 // One replica for each address of --clients.
-absl::Status ServeAll(const Flags& flags) {
+absl::Status ServeAll(const Flags& flags, const sigset_t& stop) {
   raft::LocalTransport network;
   std::deque<KeyValueReplica> replicas(flags.clients.size());
   absl::Status status;
@@ -149,13 +146,13 @@ absl::Status ServeAll(const Flags& flags) {
     status = replicas[i].Start(flags, i + 1, replicas.size(), network, flags.clients[i]);
     if (status.ok()) network.Connect(raft::ReplicaId{i + 1}, replicas[i].replica());
   }
-  while (status.ok() && !rpc::AwaitTermination(absl::Hours(1))) continue;
+  while (status.ok() && sigwaitinfo(&stop, nullptr) < 0) continue;
   for (size_t i = 0; i < replicas.size(); ++i) network.Disconnect(raft::ReplicaId{i + 1});
   return status;
 }
 
 template <class Network>
-absl::Status ServeOne(const Flags& flags) {
+absl::Status ServeOne(const Flags& flags, const sigset_t& stop) {
   std::map<raft::ReplicaId, std::string> addresses;
   for (const auto& peer : flags.peers) addresses[raft::ReplicaId{addresses.size() + 1}] = peer;
   auto network = Network::Listen(
@@ -165,7 +162,7 @@ absl::Status ServeOne(const Flags& flags) {
   auto status = replica.Start(flags, flags.id, addresses.size(), **network, flags.clients.front());
   if (!status.ok()) return status;
   (*network)->Serve(replica.replica());
-  while (!rpc::AwaitTermination(absl::Hours(1))) continue;
+  while (sigwaitinfo(&stop, nullptr) < 0) continue;
   replica.replica().HandOver(absl::Seconds(1));
   (*network)->Stop();  // from now on nothing reaches the replica
   return absl::OkStatus();
@@ -174,10 +171,13 @@ absl::Status ServeOne(const Flags& flags) {
 }  // namespace blixard::example
 
 int main(int argc, char** argv) {
+  using namespace blixard;
   FLAGS_logtostderr = true;
   google::InitGoogleLogging(argv[0]);
-  blixard::rpc::HoldTermination();
-  blixard::example::Flags flags;
+  sigset_t stop{};
+  for (const int signal : {SIGINT, SIGTERM}) sigaddset(&stop, signal);
+  pthread_sigmask(SIG_BLOCK, &stop, nullptr);  // before any thread starts, so that all inherit it
+  example::Flags flags;
   CLI::App app("A replicated map from text to text, to show how raft is embedded", "raft_kv");
   app.add_option("--network", flags.network, "local: all replicas are here; grpc, tcp: one is")
       ->check(CLI::IsMember({"local", "grpc", "tcp"}));
@@ -190,10 +190,10 @@ int main(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {  // CLI11 throws also when it was asked for help
     return app.exit(error) == 0 ? 0 : 2;
   }
-  const absl::Status served = flags.network == "local" ? blixard::example::ServeAll(flags)
-                              : flags.network == "tcp"
-                                  ? blixard::example::ServeOne<blixard::rpc::TcpTransport>(flags)
-                                  : blixard::example::ServeOne<blixard::rpc::GrpcTransport>(flags);
-  if (!served.ok()) std::cerr << "raft_kv: " << served.message() << "\n";
+  const auto serve = flags.network == "local" ? example::ServeAll
+                     : flags.network == "tcp" ? example::ServeOne<rpc::TcpTransport>
+                                              : example::ServeOne<rpc::GrpcTransport>;
+  const absl::Status served = serve(flags, stop);
+  if (!served.ok()) LOG(ERROR) << served.message();
   return served.ok() ? 0 : absl::IsInvalidArgument(served) ? 2 : 1;
 }

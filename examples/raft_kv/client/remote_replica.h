@@ -2,12 +2,13 @@
 #ifndef BLIXARD_EXAMPLES_RAFT_KV_CLIENT_REMOTE_REPLICA_H_
 #define BLIXARD_EXAMPLES_RAFT_KV_CLIENT_REMOTE_REPLICA_H_
 
+#include <grpcpp/channel.h>
+
 #include <memory>
 #include <string>
 
 #include "examples/raft_kv/key_value.grpc.pb.h"
 #include "examples/raft_kv/key_value.pb.h"
-#include "rpc/net/channel.h"
 
 namespace blixard::example {
 
