@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "scheduler/core/policies.h"
+#include "scheduler/model/policies.h"
 
 namespace blixard::bench {
 namespace {

@@ -6,7 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/text_output.h"
-#include "scheduler/core/tenants.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
 

@@ -33,7 +33,7 @@
 #include "rpc/inventory/sources/inventory.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/status/valid_text.h"
-#include "scheduler/core/resources.h"
+#include "scheduler/model/resources.h"
 
 namespace blixard::rpc {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/container/flat_hash_map.h"
-#include "scheduler/core/resources.h"
+#include "scheduler/model/resources.h"
 
 namespace blixard::rpc {
 namespace {

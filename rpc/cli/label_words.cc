@@ -8,7 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "scheduler/core/labels.h"
+#include "scheduler/model/labels.h"
 
 namespace blixard::rpc {
 namespace {

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include "rpc/status/valid_text.h"
-#include "scheduler/core/demand.h"
 #include "scheduler/core/scheduler.h"
-#include "scheduler/core/tenants.h"
 #include "scheduler/filter/filters.h"
 #include "scheduler/filter/plugins.h"
+#include "scheduler/model/demand.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
 

@@ -14,8 +14,8 @@
 #include "raft/core/types.h"
 #include "rpc/net/tls.h"
 #include "rpc/proto/placement.pb.h"
-#include "scheduler/core/node_scores.h"
 #include "scheduler/core/plugin.h"
+#include "scheduler/model/custom_score.h"
 
 namespace blixard::rpc {
 

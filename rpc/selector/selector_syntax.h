@@ -22,7 +22,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "scheduler/core/labels.h"
+#include "scheduler/model/labels.h"
 
 namespace blixard::rpc {
 

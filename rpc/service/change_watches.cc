@@ -10,7 +10,7 @@
 #include "raft/core/types.h"
 #include "rpc/service/change_messages.h"
 #include "rpc/status/error_status.h"
-#include "scheduler/core/tenants.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
 namespace {

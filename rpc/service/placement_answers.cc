@@ -12,16 +12,16 @@
 #include "rpc/service/pending_vms.h"
 #include "rpc/service/specs.h"
 #include "rpc/status/error_status.h"
-#include "scheduler/core/groups.h"
-#include "scheduler/core/labels.h"
 #include "scheduler/core/names.h"
-#include "scheduler/core/node_spec.h"
-#include "scheduler/core/tenants.h"
+#include "scheduler/model/labels.h"
+#include "scheduler/model/node_spec.h"
 #include "scheduler/replicated/format/manifest_owner.h"
 #include "scheduler/replicated/format/object_version.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/vm_key.h"
+#include "scheduler/state/groups.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
 namespace {

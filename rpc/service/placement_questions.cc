@@ -14,13 +14,12 @@
 #include "rpc/service/placement_answers.h"
 #include "rpc/service/specs.h"
 #include "rpc/status/error_status.h"
-#include "scheduler/core/demand.h"
 #include "scheduler/core/fleet.h"
 #include "scheduler/core/names.h"
-#include "scheduler/core/policies.h"
 #include "scheduler/core/scheduler.h"
-#include "scheduler/core/tenants.h"
 #include "scheduler/filter/plugins.h"
+#include "scheduler/model/demand.h"
+#include "scheduler/model/policies.h"
 #include "scheduler/planners/batch.h"
 #include "scheduler/planners/explain.h"
 #include "scheduler/replicated/format/spec_codec.h"
@@ -30,6 +29,7 @@
 #include "scheduler/replicated/planned/planned_state.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/shown_node.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
 namespace {

@@ -15,13 +15,13 @@
 #include "absl/strings/string_view.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/proto/server_messages.pb.h"
-#include "scheduler/core/groups.h"
-#include "scheduler/core/labels.h"
-#include "scheduler/core/node_spec.h"
-#include "scheduler/core/resources.h"
-#include "scheduler/core/tenants.h"
 #include "scheduler/core/vm_config.h"
+#include "scheduler/model/labels.h"
+#include "scheduler/model/node_spec.h"
+#include "scheduler/model/resources.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/state/groups.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
 

@@ -16,15 +16,15 @@
 #include "rpc/service/specs.h"
 #include "rpc/service/write_head.h"
 #include "scheduler/core/names.h"
-#include "scheduler/core/node_spec.h"
-#include "scheduler/core/policies.h"
-#include "scheduler/core/resources.h"
-#include "scheduler/core/tenants.h"
 #include "scheduler/core/vm_config.h"
+#include "scheduler/model/node_spec.h"
+#include "scheduler/model/policies.h"
+#include "scheduler/model/resources.h"
 #include "scheduler/replicated/format/manifest_owner.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
 #include "scheduler/replicated/format/vm_batch.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
 namespace {

@@ -13,8 +13,8 @@
 #include "rpc/inventory/sources/inventory.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/service/specs.h"
-#include "scheduler/core/labels.h"
 #include "scheduler/core/names.h"
+#include "scheduler/model/labels.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "tests/fuzz/fuzz_target.h"
 

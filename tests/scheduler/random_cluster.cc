@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "scheduler/core/policies.h"
+#include "scheduler/model/policies.h"
 
 namespace blixard::scheduler {
 namespace {

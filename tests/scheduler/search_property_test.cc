@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "scheduler/core/policies.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/index/set_kernels.h"
+#include "scheduler/model/policies.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/planners/explain.h"
 #include "scheduler/search/column_scan.h"

@@ -16,7 +16,7 @@
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/text_table.h"
-#include "scheduler/core/tenants.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
 namespace {

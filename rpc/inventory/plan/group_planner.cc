@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "rpc/inventory/plan/names.h"
 #include "rpc/inventory/plan/usage.h"
-#include "scheduler/core/ledger.h"
+#include "scheduler/state/ledger.h"
 
 namespace blixard::rpc::inventory {
 namespace {

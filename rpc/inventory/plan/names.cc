@@ -8,8 +8,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "scheduler/core/labels.h"
 #include "scheduler/core/names.h"
+#include "scheduler/model/labels.h"
 
 namespace blixard::rpc::inventory {
 namespace {

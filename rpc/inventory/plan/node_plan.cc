@@ -20,8 +20,8 @@
 #include "rpc/inventory/plan/usage.h"
 #include "rpc/inventory/readers/record.h"
 #include "rpc/service/specs.h"
-#include "scheduler/core/labels.h"
-#include "scheduler/core/node_spec.h"
+#include "scheduler/model/labels.h"
+#include "scheduler/model/node_spec.h"
 #include "scheduler/replicated/format/spec_codec.h"
 
 namespace blixard::rpc::inventory {

@@ -15,7 +15,7 @@
 #include "rpc/client/vm_name.h"
 #include "rpc/inventory/plan/labels.h"
 #include "rpc/inventory/readers/record.h"
-#include "scheduler/core/labels.h"
+#include "scheduler/model/labels.h"
 
 namespace blixard::rpc::inventory {
 namespace {

@@ -10,9 +10,9 @@
 #include "rpc/inventory/plan/usage.h"
 #include "rpc/inventory/readers/record.h"
 #include "rpc/service/specs.h"
-#include "scheduler/core/ledger.h"
-#include "scheduler/core/node_spec.h"
+#include "scheduler/model/node_spec.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/state/ledger.h"
 
 namespace blixard::rpc::inventory {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "scheduler/core/resources.h"
+#include "scheduler/model/resources.h"
 
 namespace blixard::rpc::traces {
 

@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "rpc/replay/traces/trace.h"
-#include "scheduler/core/resources.h"
+#include "scheduler/model/resources.h"
 
 namespace blixard::rpc::traces {
 

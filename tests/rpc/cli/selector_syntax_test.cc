@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_join.h"
-#include "scheduler/core/labels.h"
+#include "scheduler/model/labels.h"
 
 namespace blixard::rpc {
 namespace {

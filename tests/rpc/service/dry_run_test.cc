@@ -8,7 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "memory_optimization/split_mix.h"
 #include "scheduler/core/fleet.h"
-#include "scheduler/core/policies.h"
+#include "scheduler/model/policies.h"
 #include "tests/rpc/service/service_cluster.h"
 
 namespace blixard::rpc {

@@ -1,4 +1,4 @@
-#include "scheduler/core/position_index.h"
+#include "scheduler/state/position_index.h"
 
 #include <gtest/gtest.h>
 

@@ -1,12 +1,12 @@
-#include "scheduler/core/request_mix.h"
+#include "scheduler/score/request_mix.h"
 
 #include <gtest/gtest.h>
 
 #include <vector>
 
-#include "scheduler/core/demand.h"
 #include "scheduler/core/fleet.h"
-#include "scheduler/core/node_parts.h"
+#include "scheduler/model/demand.h"
+#include "scheduler/state/node_parts.h"
 
 namespace blixard::scheduler {
 namespace {

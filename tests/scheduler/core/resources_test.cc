@@ -1,4 +1,4 @@
-#include "scheduler/core/resources.h"
+#include "scheduler/model/resources.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "scheduler/core/slot_set.h"
+#include "scheduler/state/slot_set.h"
 
 #include <gtest/gtest.h>
 
