@@ -105,7 +105,7 @@ blixard_group_units(rpc/net)
 blixard_library(tcp DIRECTORIES rpc/transport EXCLUDE "grpc_|multi_raft|peer_service|peer_transport" FILES ${sockets}
   LINK blixard_raft)
 
-set(scheduler core filter index legacy model operations planners score search state)
+set(scheduler core filter index model operations planners score search state)
 list(TRANSFORM scheduler PREPEND scheduler/)
 blixard_library(scheduler DIRECTORIES ${scheduler} LINK blixard_memory_optimization OPTIONS -fno-trapping-math)
 

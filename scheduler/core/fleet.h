@@ -2,7 +2,6 @@
 #ifndef BLIXARD_SCHEDULER_CORE_FLEET_H_
 #define BLIXARD_SCHEDULER_CORE_FLEET_H_
 
-#include "scheduler/legacy/inventory.h"  // as in release 0.1.0
-#include "scheduler/state/fleet.h"       // IWYU pragma: export
+#include "scheduler/state/fleet.h"  // IWYU pragma: export
 
 #endif  // BLIXARD_SCHEDULER_CORE_FLEET_H_

@@ -32,8 +32,6 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "scheduler/core/plugin.h"
-#include "scheduler/legacy/chooser.h"    // as in release 0.1.0
-#include "scheduler/legacy/inventory.h"  // as in release 0.1.0
 #include "scheduler/model/custom_score.h"
 #include "scheduler/model/demand.h"
 #include "scheduler/model/group_name.h"

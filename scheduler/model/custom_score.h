@@ -13,7 +13,7 @@ namespace blixard::scheduler {
 
 class Fleet;
 
-// The score of a node that must not get the VM. Equal to RankTrees::kNever.
+// The score of a node that must not get the VM.
 inline constexpr float kInfeasible = std::numeric_limits<float>::infinity();
 
 // Returns 0 for the best nodes, more for worse ones, and kInfeasible to reject a node. It must not

@@ -16,7 +16,7 @@ enum class RegistrationId : uint64_t {};
 
 inline constexpr RegistrationId kNoRegistration{0};
 
-// `name` points into the Fleet or Inventory and is valid until its next change.
+// `name` points into the Fleet and is valid until its next change.
 struct NodeView {
   NodeId id = kNoNode;
   RegistrationId registration = kNoRegistration;

@@ -8,7 +8,7 @@
 namespace blixard::scheduler {
 
 // A registered node. Ids start at 1 and stay dense: a removed node's id is given to a later one
-// (Inventory says which), so an id names a node only while that node is registered.
+// (Fleet says which), so an id names a node only while that node is registered.
 enum class NodeId : uint32_t {};
 
 // A placed VM. Never given twice.

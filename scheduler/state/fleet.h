@@ -164,9 +164,8 @@ class Fleet {
   void RestoreLastRegistration(RegistrationId last);
 
   // The numbers of what a VM asks for. What no node has gets none and fits nowhere; they change
-  // with names_version().
+  // as nodes come and go.
   Demand Count(const VmSpec& vm) const;
-  uint64_t names_version() const { return models_.version() + others_.version(); }
 
   // What a node lacks for a VM of that size: kNone, kVcpu to kDevices, or as CheckParts. O(1).
   // These are the rules of feature level 1, which replicas replay: an overfull disk rejects even a

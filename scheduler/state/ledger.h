@@ -189,16 +189,6 @@ class Ledger {
 
   // The VM is on the node from now on. CHECKs that its demand has room there.
   Holding Enter(const Claim& claim, NodeId node);
-  // As many VMs like it, each in the row that is named; calls `placed(holding)` for each.
-  template <class Placed>
-  void EnterAlike(const Claim& claim, absl::Span<const uint32_t> rows, const Placed& placed) {
-    if (claim.counts_for_tenant) tenants_.Add(claim.tenant, *claim.vm, rows.size());
-    for (const uint32_t row : rows) {
-      const Holding holding = fleet_.Reserve(Fleet::IdOfRow(row), claim.demand);
-      NoteOnNode(claim, holding.node);
-      placed(holding);
-    }
-  }
   // The same for one that runs there already; CHECK Fleet::CanAdopt.
   Holding Adopt(const Claim& claim, NodeId node);
   // Just what it had before.

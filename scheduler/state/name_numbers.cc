@@ -18,7 +18,6 @@ absl::Status NameNumbers::Learn(absl::string_view kind, absl::string_view name) 
                                                      kMax, " distinct ", kind, " is reached"));
   }
   names_[free] = PooledName(name);
-  ++version_;
   return absl::OkStatus();
 }
 
@@ -26,7 +25,6 @@ void NameNumbers::DropUnused() {
   for (uint32_t number = 0; number < kMax; ++number) {
     if (uses_[number] > 0 || name(number).empty()) continue;
     names_[number] = {};
-    ++version_;
   }
 }
 

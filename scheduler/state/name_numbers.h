@@ -30,13 +30,9 @@ class NameNumbers {
   // What was learnt and is not used goes.
   void DropUnused();
 
-  // Differs whenever a number stands for another name than before.
-  uint64_t version() const { return version_; }
-
  private:
   std::array<PooledName, kMax> names_;
   std::array<uint32_t, kMax> uses_{};
-  uint64_t version_ = 1;
 };
 
 }  // namespace blixard::scheduler

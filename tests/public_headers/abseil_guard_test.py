@@ -22,7 +22,6 @@ UNGUARDED = {
     "raft/core/checksum.h",
     "raft/core/replica_role.h",
     "raft/runtime/stage_latencies.h",
-    "scheduler/core/policies.h",
     # But for PoolRegistry::ForEach, whose symbol already names the Abseil of its parameter.
     "memory_optimization/object_pool.h",
     "memory_optimization/pool_registry.h",

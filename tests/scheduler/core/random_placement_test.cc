@@ -1,20 +1,16 @@
-// Random clusters, VMs and changes: the index chooses what a scan chooses, no rule or capacity is
-// ever passed, and what is removed leaves nothing behind.
+// Random clusters, VMs and changes: no rule or capacity is ever passed, and what is removed leaves
+// nothing behind.
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/split_mix.h"
-#include "scheduler/core/chooser.h"
 #include "scheduler/core/fleet.h"
-#include "scheduler/core/rank_trees.h"
 #include "scheduler/core/scheduler.h"
 
 namespace blixard::scheduler {
@@ -68,16 +64,15 @@ VmSpec RandomVm(memory::SplitMix& random) {
   return vm;
 }
 
-// Nodes of few kinds, with sizes that are even or odd, and VMs that want nothing but theirs.
+// Nodes of few kinds, and VMs that want nothing but theirs.
 NodeSpec PlainNode(memory::SplitMix& random, const std::string& name) {
   const uint32_t size = 1 + Below(random, 3);
   return {.name = name,
           .capacity = {.vcpu_milli = size * 8000, .memory_mib = size * 30'000, .disk_gib = 100}};
 }
-VmSpec PlainVm(memory::SplitMix& random, bool is_even) {
-  const uint32_t unit = is_even ? 1 : 37;
-  return {.resources = {.vcpu_milli = 500 + Below(random, 4) * 500 / unit,
-                        .memory_mib = 1024 + Below(random, 4) * 1024 / unit,
+VmSpec PlainVm(memory::SplitMix& random) {
+  return {.resources = {.vcpu_milli = 500 + Below(random, 4) * 500,
+                        .memory_mib = 1024 + Below(random, 4) * 1024,
                         .disk_gib = Below(random, 2) * 10},
           .policy = Below(random, 3) == 0 ? "least_available" : ""};
 }
@@ -95,63 +90,6 @@ void ExpectNothingPassed(const Fleet& fleet) {
     for (size_t i = 0; i < parts.device_count; ++i) ASSERT_GE(parts.devices[i].free, 0);
     for (size_t i = 0; i < parts.cell_count; ++i) ASSERT_GE(parts.cells[i].free_vcpu_milli, 0);
     for (size_t i = 0; i < parts.other_count; ++i) ASSERT_GE(parts.others[i].free, 0);
-  }
-}
-
-TEST(RandomPlacementTest, TheIndexesChooseWhatAScanChooses) {
-  for (uint64_t seed = 1; seed <= 120; ++seed) {
-    SCOPED_TRACE(testing::Message() << "seed " << seed);
-    memory::SplitMix random(seed);
-    const bool is_plain = seed % 3 != 0;  // until a node with devices comes
-    const auto node = [&](const std::string& name) {
-      return is_plain && Below(random, 300) > 0 ? PlainNode(random, name)
-                                                : RandomNode(random, name);
-    };
-    const auto vm = [&] { return is_plain ? PlainVm(random, seed % 2 == 0) : RandomVm(random); };
-    Fleet fleet;
-    Chooser chooser(fleet);
-    std::vector<std::pair<Demand, Holding>> placed;
-    // More than share one ranking; and now and then so many steps that some are left out of it.
-    std::vector<ShapeId> shapes;
-    for (int i = 0; i < 20; ++i) shapes.push_back(chooser.Hold(vm()).value());
-    const int steps = seed % 10 == 0 ? 2000 : 400;
-    for (int step = 0; step < steps; ++step) {
-      const uint32_t kind = Below(random, 20);
-      if (kind == 0 || fleet.size() < 20) {
-        ASSERT_TRUE(fleet.AddNode(node(absl::StrCat("n", step))).ok());
-      } else if (kind == 1) {
-        fleet.SetCordoned(NodeId{1 + Below(random, static_cast<uint32_t>(fleet.rows()))},
-                          Below(random, 3) == 0);
-      } else if (kind < 8 && !placed.empty()) {
-        std::swap(placed[Below(random, static_cast<uint32_t>(placed.size()))], placed.back());
-        fleet.Release(placed.back().first, placed.back().second);
-        placed.pop_back();
-      } else {
-        const ShapeId shape = shapes[Below(random, 20)];
-        const NodeId chosen = chooser.Choose(shape);
-        // Of nodes that are equally good it may be another one.
-        const auto score = [&](NodeId node) {
-          return node == kNoNode ? RankTrees::kNever : chooser.Score(shape, node);
-        };
-        ASSERT_EQ(score(chosen), score(chooser.ChooseByScan(shape))) << "step " << step;
-        // With something that speaks against most nodes, a little or altogether.
-        const auto extra = [&](size_t row) {
-          return row % 5 == 0 ? 0.0F : row % 5 == 1 ? RankTrees::kNever : 0.01F;
-        };
-        // First, since what was asked for may change the scores.
-        const NodeId searched = chooser.Choose(shape, extra);
-        float best = RankTrees::kNever;
-        for (size_t row = 0; row < fleet.rows(); ++row) {
-          best = std::min(best, score(Fleet::IdOfRow(row)) + extra(row));
-        }
-        ASSERT_EQ(score(searched) + (searched == kNoNode ? 0 : extra(Fleet::RowOf(searched))), best)
-            << "step " << step;
-        if (chosen == kNoNode) continue;
-        const Demand& demand = chooser.demand(shape);
-        placed.emplace_back(demand, fleet.Reserve(chosen, demand));
-      }
-    }
-    ASSERT_NO_FATAL_FAILURE(ExpectNothingPassed(fleet));
   }
 }
 
@@ -174,7 +112,7 @@ TEST(RandomPlacementTest, ABatchPlacesWhatOneByOneWould) {
     for (int round = 0; round < 10; ++round) {
       std::vector<PlaceRequest> requests;
       while (requests.size() < 40) {
-        PlaceRequest request = {.vm = is_plain ? PlainVm(random, true) : RandomVm(random)};
+        PlaceRequest request = {.vm = is_plain ? PlainVm(random) : RandomVm(random)};
         if (Below(random, 4) == 0) request.tenant = "poor";
         if (Below(random, 8) == 0) request.groups = {"apart"};
         if (Below(random, 8) == 0) request.node = absl::StrCat("n", Below(random, 20));

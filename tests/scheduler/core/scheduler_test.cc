@@ -20,7 +20,7 @@ TEST(SchedulerTest, AScoreOfTheProgramsOwnDecidesAndLeavesOut) {
   Scheduler scheduler;
   for (const char* name : {"a", "b", "c"}) ASSERT_TRUE(scheduler.AddNode(Node(name)).ok());
   scheduler.AddScore([](const Fleet& fleet, NodeId node, const VmSpec&) {
-    if (fleet.name(node) == "c") return RankTrees::kNever;
+    if (fleet.name(node) == "c") return kInfeasible;
     return fleet.name(node) == "b" ? 0.0F : 1.0F;
   });
   const absl::StatusOr<PlacedVm> vm = scheduler.Place(OneVcpu());

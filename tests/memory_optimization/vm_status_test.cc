@@ -1,5 +1,4 @@
-#include "scheduler/core/vm_status.h"
-
+// The constants of intern.h.
 #include <gtest/gtest.h>
 
 #include <set>
@@ -9,7 +8,7 @@
 #include "memory_optimization/interned_string.h"
 #include "memory_optimization/string_pool.h"
 
-namespace blixard::scheduler {
+namespace blixard::memory {
 namespace {
 
 const std::string running_before_main(vm_status::kRunning.view());
@@ -17,12 +16,12 @@ const std::string running_before_main(vm_status::kRunning.view());
 TEST(VmStatusTest, AreDistinctTextsValidBeforeMain) {
   EXPECT_EQ(running_before_main, "running");
   std::set<std::string> texts;
-  for (const memory::InternedString status : vm_status::kAll) texts.emplace(status.view());
+  for (const InternedString status : vm_status::kAll) texts.emplace(status.view());
   EXPECT_EQ(texts.size(), vm_status::kAll.size());
 }
 
 TEST(VmStatusTest, AreWhatAPoolThatKnowsThemAnswers) {
-  memory::StringPool pool;
+  StringPool pool;
   ASSERT_TRUE(pool.Adopt(vm_status::kAll).ok());
   EXPECT_EQ(pool.Intern("running").value(), vm_status::kRunning);
   EXPECT_NE(pool.Intern("stopped").value(), vm_status::kRunning);
@@ -31,19 +30,10 @@ TEST(VmStatusTest, AreWhatAPoolThatKnowsThemAnswers) {
 }
 
 TEST(VmStatusTest, AreWhatInternReturnsWithoutAdopt) {
-  for (const memory::InternedString status : vm_status::kAll)
-    EXPECT_EQ(memory::Intern(std::string(status.view())).value(), status);
-  EXPECT_EQ(memory::Intern("paused").value(), memory::Intern("paused").value());
+  for (const InternedString status : vm_status::kAll)
+    EXPECT_EQ(Intern(std::string(status.view())).value(), status);
+  EXPECT_EQ(Intern("paused").value(), Intern("paused").value());
 }
 
 }  // namespace
-}  // namespace blixard::scheduler
-
-namespace uses_both_libraries {
-
-using namespace blixard::memory;
-using namespace blixard::scheduler;
-
-TEST(VmStatusTest, NameIsUnambiguous) { EXPECT_EQ(vm_status::kRunning.view(), "running"); }
-
-}  // namespace uses_both_libraries
+}  // namespace blixard::memory
