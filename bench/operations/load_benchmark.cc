@@ -188,7 +188,8 @@ class Replay {
       lowest_variance = after;
       best = Move{.vm = placed_[vm].slot,
                   .from = placed_[vm].holding,
-                  .to = {.node = Fleet::IdOfRow(target)}};
+                  .to = {.node = Fleet::IdOfRow(target)},
+                  .generation = placed_[vm].generation};
     }
     if (best.has_value()) Apply(*best);
   }

@@ -18,7 +18,11 @@
 #include "bench/result.h"
 #include "bench/scheduler/workload.h"
 #include "scheduler/core/scheduler.h"
+#include "scheduler/core/scheduler_access.h"
 #include "scheduler/model/cpu_features.h"
+#include "scheduler/search/engine.h"
+#include "scheduler/search/select_node.h"
+#include "scheduler/state/transaction.h"
 
 namespace blixard::bench {
 namespace {
@@ -120,7 +124,7 @@ class BusyFleet {
   scheduler::NodeId AddNode() {
     const scheduler::NodeId node = scheduler_.AddNode(generator_.Node(nodes_)).value();
     if (workload_.Has(kCpuModels))
-      scheduler_.ledger().SetCpuFeatures(node, cpus_[generator_.GenerationOf(nodes_)]);
+      LedgerOf(scheduler_).SetCpuFeatures(node, cpus_[generator_.GenerationOf(nodes_)]);
     ++nodes_;
     return node;
   }
@@ -131,12 +135,21 @@ class BusyFleet {
     const scheduler::VmSpec spec = scheduler_.spec(vm);
     const scheduler::Claim claim = {
         .vm = &spec,
+        .demand = scheduler_.fleet().Count(spec),
         .cpu_features = scheduler_.fleet().cpu_features(scheduler::Fleet::RowOf(vm.node()))};
-    const scheduler::NodeId target = scheduler_.Find(claim, "").value().node;
+    const scheduler::NodeId target = FindTarget(claim);
     if (target == scheduler::kNoNode) return;
     scheduler_.Remove(vm);
     vm = scheduler_.Place({.vm = spec, .node = std::string(scheduler_.fleet().name(target))})
              .value();
+  }
+
+  scheduler::NodeId FindTarget(const scheduler::Claim& claim) {
+    scheduler::Engine& engine = scheduler::SchedulerAccess::EngineOf(scheduler_);
+    scheduler::Transaction transaction(engine.journal);
+    const scheduler::NodeId target = scheduler::SelectNode(engine, transaction, claim);
+    transaction.Commit();
+    return target;
   }
 
   static std::vector<std::string> ListCpus() {

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/no_destructor.h"
+#include "scheduler/core/scheduler_access.h"
 #include "scheduler/core/scheduler_parts.h"
 #include "scheduler/filter/filters.h"
 #include "scheduler/model/cpu_features.h"
@@ -86,33 +88,83 @@ std::string Describe(const Refusal& refusal, const Fleet& fleet) {
   return text;
 }
 
-Scheduler::Scheduler(Ledger ledger, uint64_t seed)
-    : Scheduler({.seed = seed, .work_per_request = UINT64_MAX}, std::move(ledger)) {}
+Engine& SchedulerAccess::EngineOf(const Scheduler& scheduler) { return scheduler.parts_->engine; }
 
-Scheduler::Scheduler(const SchedulerOptions& options, Ledger ledger)
-    : ledger_(std::move(ledger)), parts_(std::make_unique<Parts>(ledger_, options)) {}
+Scheduler::Scheduler(uint64_t seed) : Scheduler({.seed = seed, .work_per_request = UINT64_MAX}) {}
+
+Scheduler::Scheduler(const SchedulerOptions& options)
+    : parts_(std::make_unique<Parts>(std::make_shared<Ledger>(), options)) {}
 
 Scheduler::Scheduler(const Scheduler& other)
-    : ledger_(other.ledger_), parts_(std::make_unique<Parts>(ledger_, *other.parts_)) {}
+    : parts_(std::make_unique<Parts>(std::make_shared<Ledger>(*other.parts_->ledger),
+                                     *other.parts_)) {}
 
 Scheduler& Scheduler::operator=(const Scheduler& other) {
   if (this == &other) return *this;
-  ledger_ = other.ledger_;
-  parts_ = std::make_unique<Parts>(ledger_, *other.parts_);
+  *parts_->ledger = *other.parts_->ledger;
+  parts_ = std::make_unique<Parts>(parts_->ledger, *other.parts_);
   return *this;
 }
 
 Scheduler::~Scheduler() = default;
 
+const Fleet& Scheduler::fleet() const { return parts_->fleet(); }
+
+const TenantTable& Scheduler::tenants() const { return parts_->ledger->tenants(); }
+
+absl::StatusOr<NodeId> Scheduler::AddNode(const NodeSpec& node) {
+  return parts_->ledger->AddNode(node);
+}
+
+absl::Status Scheduler::UpdateNode(const NodeSpec& node) {
+  return parts_->ledger->UpdateNode(node);
+}
+
+absl::Status Scheduler::ReconfigureNode(const NodeSpec& node) {
+  return parts_->ledger->ReconfigureNode(node);
+}
+
+absl::Status Scheduler::RemoveNode(NodeId node) { return parts_->ledger->RemoveNode(node); }
+
+void Scheduler::SetCordoned(NodeId node, bool cordoned) {
+  if (fleet().Contains(node)) parts_->ledger->SetCordoned(node, cordoned);
+}
+
 absl::Status Scheduler::SetCpuFeatures(NodeId node, absl::Span<const std::string> features) {
   if (absl::Status found = parts_->CheckExists(node); !found.ok()) return found;
   const absl::StatusOr<std::string> joined = JoinCpuFeatures(features);
-  if (joined.ok()) ledger_.SetCpuFeatures(node, *joined);
+  if (joined.ok()) parts_->ledger->SetCpuFeatures(node, *joined);
   return joined.status();
 }
 
+absl::Status Scheduler::SetPool(const PoolSpec& pool) { return parts_->ledger->SetPool(pool); }
+
+absl::Status Scheduler::RemovePool(absl::string_view name) {
+  return parts_->ledger->RemovePool(name);
+}
+
+absl::Status Scheduler::SetQuota(absl::string_view tenant, TenantQuota quota) {
+  return parts_->ledger->SetQuota(tenant, std::move(quota));
+}
+
+absl::Status Scheduler::DefineGroup(absl::string_view name, std::vector<GroupRule> rules) {
+  return parts_->ledger->DefineGroup(name, std::move(rules));
+}
+
+absl::Status Scheduler::SetGroupRules(absl::string_view name, std::vector<GroupRule> rules) {
+  return parts_->ledger->SetGroupRules(name, std::move(rules));
+}
+
+absl::Status Scheduler::RemoveGroup(absl::string_view name) {
+  return parts_->ledger->RemoveGroup(name);
+}
+
+std::vector<RuleViolation> Scheduler::FindViolations() const {
+  return scheduler::FindViolations(*parts_->ledger);
+}
+
 std::vector<GroupSpec> Scheduler::ListGroups() const {
-  const GroupTable& table = ledger_.groups();
+  const GroupTable& table = parts_->ledger->groups();
   std::vector<GroupSpec> groups;
   for (const GroupTable::GroupId id : table.List()) {
     GroupSpec& group = groups.emplace_back(GroupSpec{.name = std::string(table.name(id))});
@@ -189,7 +241,7 @@ absl::Status Scheduler::TryRemove(const PlacedVm& vm) {
   const PlacedVm& current = parts_->vms[vm.slot];
   const Claim claim = parts_->ClaimOf(current, current.shape);
   parts_->Forget(current);
-  ledger_.Leave(claim, current.holding);
+  parts_->ledger->Leave(claim, current.holding);
   return absl::OkStatus();
 }
 
@@ -249,36 +301,23 @@ std::optional<PlacedVm> Scheduler::FindBySlot(uint64_t slot) const {
 
 absl::StatusOr<Scheduler::Choice> Scheduler::Find(const VmRequest& request) {
   if (absl::Status valid = ValidateVm(request.vm); !valid.ok()) return valid;
-  Transaction transaction(parts_->engine.journal);
+  Engine& engine = parts_->engine;
+  Transaction transaction(engine.journal);
   absl::StatusOr<Claim> claim = transaction.Resolve(request);
   if (!claim.ok()) return claim.status();
   fleet().DeferDisk(request.vm, claim->demand);
   parts_->Identify(transaction, request.name, request.labels, *claim);
-  return Find(*claim, request.node);
-}
-
-absl::StatusOr<Scheduler::Choice> Scheduler::Find(const Claim& claim, absl::string_view node) {
-  const absl::StatusOr<ShapeId> valid = parts_->specs.Acquire(*claim.vm);
-  if (!valid.ok()) return valid.status();
-  parts_->specs.Release(*valid);
-  Claim counted = claim;
-  counted.demand = fleet().Count(*claim.vm);
-  if (claim.demand.storage_pool == kNodesDefaultPool) fleet().DeferDisk(*claim.vm, counted.demand);
-  Engine& engine = parts_->engine;
-  Transaction transaction(engine.journal);
-  if (counted.identity == nullptr) parts_->Identify(transaction, "", {}, counted);
   const PluginWatch plugins(engine.plugins);
   Choice choice;
-  if (node.empty()) {
-    choice.node = SelectNode(engine, transaction, counted);
-  } else if (const NodeId id = fleet().Find(node);
+  if (request.node.empty()) {
+    choice.node = SelectNode(engine, transaction, *claim);
+  } else if (const NodeId id = fleet().Find(request.node);
              id != kNoNode &&
-             CheckNode(engine, counted, id, CheckFor::kPlacement) == Misfit::kNone) {
+             CheckNode(engine, *claim, id, CheckFor::kPlacement) == Misfit::kNone) {
     choice.node = id;
   }
   if (plugins.has_failed()) return plugins.status();
-  if (choice.node == kNoNode) choice.refusal = CountReasons(engine, counted);
-  transaction.Commit();
+  if (choice.node == kNoNode) choice.refusal = CountReasons(engine, *claim);
   return choice;
 }
 

@@ -22,8 +22,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <tuple>
-#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -112,10 +110,6 @@ struct PlacedVm {
   NodeId node() const { return holding.node; }
 };
 
-// In a BlockedVm: a booking that was made in the ledger, and that the scheduler therefore cannot
-// move.
-inline constexpr uint64_t kUnknownVm = UINT64_MAX;
-
 // "0 of 2 nodes fit: insufficient vCPU (2); closest to fitting: rack1-a"
 std::string Describe(const Refusal& refusal, const Fleet& fleet);
 absl::string_view MisfitName(Misfit misfit);
@@ -124,11 +118,8 @@ absl::string_view MisfitName(Misfit misfit);
 // returns a status. Not thread-safe.
 class Scheduler {
  public:
-  // These two set no work budget. The second continues from existing allocations, but does not
-  // know their VMs: see kUnknownVm.
-  explicit Scheduler(uint64_t seed = 1) : Scheduler(Ledger(), seed) {}
-  explicit Scheduler(Ledger ledger, uint64_t seed = 1);
-  explicit Scheduler(const SchedulerOptions& options, Ledger ledger = {});
+  explicit Scheduler(uint64_t seed = 1);  // sets no work budget
+  explicit Scheduler(const SchedulerOptions& options);
   ~Scheduler();
 
   // A copy has the same VMs and plug-ins, and makes the same decisions. The handles and plans that
@@ -137,41 +128,33 @@ class Scheduler {
   Scheduler& operator=(const Scheduler& other);
 
   // As Fleet's. An update replaces the whole spec, so it lifts a cordon unless `cordoned` is set.
-  absl::StatusOr<NodeId> AddNode(const NodeSpec& node) { return ledger_.AddNode(node); }
-  absl::Status UpdateNode(const NodeSpec& node) { return ledger_.UpdateNode(node); }
-  absl::Status ReconfigureNode(const NodeSpec& node) { return ledger_.ReconfigureNode(node); }
-  absl::Status RemoveNode(NodeId node) { return ledger_.RemoveNode(node); }
+  absl::StatusOr<NodeId> AddNode(const NodeSpec& node);
+  absl::Status UpdateNode(const NodeSpec& node);
+  absl::Status ReconfigureNode(const NodeSpec& node);
+  absl::Status RemoveNode(NodeId node);
   // Does nothing if the node does not exist.
-  void SetCordoned(NodeId node, bool cordoned) {
-    if (fleet().Contains(node)) ledger_.SetCordoned(node, cordoned);
-  }
+  void SetCordoned(NodeId node, bool cordoned);
 
   // What the host's CPU offers, e.g. {"avx2", "aes"}. None means unknown, which restricts nothing.
   // kNotFound; kInvalidArgument.
   absl::Status SetCpuFeatures(NodeId node, absl::Span<const std::string> features);
 
   // As Fleet's. fleet().pools() shows their use.
-  absl::Status SetPool(const PoolSpec& pool) { return ledger_.SetPool(pool); }
-  absl::Status RemovePool(absl::string_view name) { return ledger_.RemovePool(name); }
+  absl::Status SetPool(const PoolSpec& pool);
+  absl::Status RemovePool(absl::string_view name);
 
   // Keeps this share of the vCPUs and memory of the uncordoned nodes free of new VMs and growth.
   // Moves and PlanFailover may use it. kInvalidArgument above 90.
   absl::Status SetFailoverReserve(uint32_t percent);
 
   // A group named "tenant:name" admits only the VMs of that tenant. Other groups are shared.
-  absl::Status DefineGroup(absl::string_view name, std::vector<GroupRule> rules) {
-    return ledger_.DefineGroup(name, std::move(rules));
-  }
+  absl::Status DefineGroup(absl::string_view name, std::vector<GroupRule> rules);
   // The members stay, even if they violate the new rules.
-  absl::Status SetGroupRules(absl::string_view name, std::vector<GroupRule> rules) {
-    return ledger_.SetGroupRules(name, std::move(rules));
-  }
+  absl::Status SetGroupRules(absl::string_view name, std::vector<GroupRule> rules);
   std::vector<GroupSpec> ListGroups() const;  // sorted by name
-  std::vector<RuleViolation> FindViolations() const { return scheduler::FindViolations(ledger_); }
-  absl::Status RemoveGroup(absl::string_view name) { return ledger_.RemoveGroup(name); }
-  absl::Status SetQuota(absl::string_view tenant, TenantQuota quota) {
-    return ledger_.SetQuota(tenant, std::move(quota));
-  }
+  std::vector<RuleViolation> FindViolations() const;
+  absl::Status RemoveGroup(absl::string_view name);
+  absl::Status SetQuota(absl::string_view tenant, TenantQuota quota);
 
   // kAlreadyExists (the ID); kFailedPrecondition (a plug-in failed);
   // kInvalidArgument, kNotFound (a group, pool or node), kResourceExhausted: the tenant's quota, or
@@ -204,7 +187,7 @@ class Scheduler {
   // and the constraints that it gains.
   absl::Status Update(PlacedVm& vm, const VmSpec& to, absl::Span<const std::string> groups);
 
-  // The VMs that this object placed on the node. Does not scan the others.
+  // The VMs on the node. Does not scan the others.
   std::vector<PlacedVm> VmsOn(NodeId node) const;
   // The current handle of a VM, by its PlaceRequest::id, or by the slot that a plan names. O(1).
   std::optional<PlacedVm> FindById(uint64_t id) const;
@@ -221,9 +204,6 @@ class Scheduler {
     Refusal refusal{};
   };
   absl::StatusOr<Choice> Find(const VmRequest& request);
-  // For a claim of ledger(), which the caller books itself. Unlike a query, this counts as a
-  // request: it advances round_robin, random and the workload model.
-  absl::StatusOr<Choice> Find(const Claim& claim, absl::string_view node);
   absl::StatusOr<Refusal> Explain(const PlaceRequest& request);
   absl::StatusOr<NodeVerdict> ExplainNode(const PlaceRequest& request, NodeId node);
   struct NodeScore {
@@ -250,15 +230,7 @@ class Scheduler {
     // Lets PlanMigration and BeginMoves move a VM with local disks. Confirming the move clears it.
     bool disks_moved = false;
 
-    // A template, so that a program's own operator takes precedence instead of being ambiguous.
-    template <class = void>
-    friend bool operator==(const VmOptions& left, const VmOptions& right) {
-      const auto fields = [](const VmOptions& options) {
-        const auto& [a, b, c, d, e, f, g, h] = options;  // fails to compile if one is missing
-        return std::tie(a, b, c, d, e, f, g, h);
-      };
-      return fields(left) == fields(right);
-    }
+    friend bool operator==(const VmOptions&, const VmOptions&) = default;
   };
   absl::Status SetOptions(const PlacedVm& vm, const VmOptions& options);
 
@@ -285,7 +257,6 @@ class Scheduler {
   // and the record of every VM, but no learnt state. Equal bookings give equal bytes, in whatever
   // order they were made. The bytes have a version and a checksum, and later releases read them.
   // `write` gets them in pieces of about 64 KiB, and must not change the scheduler.
-  // kFailedPrecondition, before the first write: a booking was made through the ledger.
   // Any error of `write`.
   absl::Status Save(absl::FunctionRef<absl::Status(absl::string_view bytes)> write) const;
   // Replaces all that Save writes, and resets the learnt state, including SetPlacementLoad. The
@@ -358,17 +329,15 @@ class Scheduler {
   // The memory of the index and the caches; see SchedulerOptions.
   size_t ComputeCacheBytes() const;
 
-  const Fleet& fleet() const { return ledger_.fleet(); }
-  const TenantTable& tenants() const { return ledger_.tenants(); }
+  // Both references stay valid as long as the scheduler, also across Load and assignment.
+  const Fleet& fleet() const;
+  const TenantTable& tenants() const;
   const VmSpec& spec(const PlacedVm& vm) const;
-  // For those who keep the claims of their VMs themselves.
-  Ledger& ledger() { return ledger_; }
-  const Ledger& ledger() const { return ledger_; }
 
  private:
+  friend struct SchedulerAccess;  // scheduler_access.h
   struct Parts;
 
-  Ledger ledger_;
   std::unique_ptr<Parts> parts_;
 };
 

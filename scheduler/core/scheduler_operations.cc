@@ -31,15 +31,6 @@ namespace {
 
 constexpr auto kNotCancelled = [] { return false; };
 
-// The planners need unique IDs, which no slot reaches.
-constexpr uint64_t kFirstUnknownBooking = uint64_t{1} << 32;
-
-void NameUnknownBookings(std::vector<BlockedVm>& blocked) {
-  for (BlockedVm& each : blocked) {
-    if (each.vm >= kFirstUnknownBooking) each.vm = kUnknownVm;
-  }
-}
-
 }  // namespace
 
 absl::Status Scheduler::Parts::BlockedError(const BlockedVm& blocked,
@@ -106,31 +97,6 @@ std::vector<ResidentVm> Scheduler::Parts::Residents(Transaction& transaction,
   return residents;
 }
 
-std::vector<int64_t> Scheduler::Parts::CountUnknownBookings() const {
-  std::vector<int64_t> unknown(fleet().rows());
-  for (size_t row = 0; row < unknown.size(); ++row) unknown[row] = fleet().room(row).vms;
-  for (uint32_t slot = 0; slot < vms.size(); ++slot) {
-    if (slots.Contains(slot)) --unknown[Fleet::RowOf(vms[slot].node())];
-  }
-  for (const auto& [slot, state] : mobility) {
-    if (state.is_moving()) --unknown[Fleet::RowOf(state.target.node)];
-  }
-  return unknown;
-}
-
-// Adds a pinned VM for each unknown booking.
-void Scheduler::Parts::AddUnknownBookings(std::vector<ResidentVm>& residents) const {
-  const std::vector<int64_t> unknown = CountUnknownBookings();
-  for (size_t row = 0; row < unknown.size(); ++row) {
-    for (int64_t booking = 0; booking < unknown[row]; ++booking) {
-      residents.push_back({.id = kFirstUnknownBooking + residents.size(),
-                           .holding = {.node = Fleet::IdOfRow(row)},
-                           .is_movable = false,
-                           .can_stop = false});
-    }
-  }
-}
-
 void Scheduler::Parts::Stamp(std::vector<Move>& moves, PlacementReason reason) const {
   for (Move& move : moves) {
     move.generation = vms[move.vm].generation;
@@ -163,8 +129,7 @@ void Scheduler::Parts::Reindex(uint32_t slot) {
 }
 
 absl::Status Scheduler::Parts::CheckLive(const Move& move) const {
-  const bool is_live =
-      IsTaken(move.vm) && (move.generation == 0 || move.generation == vms[move.vm].generation);
+  const bool is_live = IsTaken(move.vm) && move.generation == vms[move.vm].generation;
   return is_live ? absl::OkStatus() : StaleError(move.vm);
 }
 
@@ -209,7 +174,7 @@ absl::Status Scheduler::SetFailoverReserve(uint32_t percent) {
     return absl::InvalidArgumentError(
         absl::StrCat("percent: want 0 to ", Fleet::kMaxFailoverReservePercent, ", got ", percent));
   }
-  ledger_.SetFailoverReserve(percent);
+  parts_->ledger->SetFailoverReserve(percent);
   return absl::OkStatus();
 }
 
@@ -266,11 +231,9 @@ absl::StatusOr<DrainPlan> Scheduler::PlanDrain(NodeId node) {
 absl::StatusOr<DrainPlan> Scheduler::PlanDrain(NodeId node, EvictionStrategy fallback) {
   if (absl::Status found = parts_->CheckExists(node); !found.ok()) return found;
   Transaction scope(parts_->engine.journal);
-  std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kDrain);
-  parts_->AddUnknownBookings(vms);
+  const std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kDrain);
   DrainPlan plan = scheduler::PlanDrain(parts_->engine, vms, node, fallback);
   parts_->Stamp(plan.moves, PlacementReason::kDrain);
-  NameUnknownBookings(plan.blocked);
   return plan;
 }
 
@@ -292,12 +255,8 @@ absl::StatusOr<RebalancePlan> Scheduler::PlanRebalance(const RebalanceOptions& o
 
 std::vector<DomainLoss> Scheduler::PlanFailover(absl::string_view label) {
   Transaction scope(parts_->engine.journal);
-  std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kRecovery);
-  parts_->AddUnknownBookings(vms);
-  std::vector<DomainLoss> losses =
-      *scheduler::PlanFailover(parts_->engine, vms, label, kNotCancelled);
-  for (DomainLoss& loss : losses) NameUnknownBookings(loss.left_over);
-  return losses;
+  const std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kRecovery);
+  return *scheduler::PlanFailover(parts_->engine, vms, label, kNotCancelled);
 }
 
 absl::StatusOr<std::vector<Move>> Scheduler::BeginMoves(absl::Span<const Move> step) {

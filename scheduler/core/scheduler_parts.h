@@ -5,7 +5,9 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
@@ -27,6 +29,7 @@
 #include "scheduler/planners/explain.h"
 #include "scheduler/planners/place.h"
 #include "scheduler/search/engine.h"
+#include "scheduler/state/ledger.h"
 #include "scheduler/state/slot_set.h"
 #include "scheduler/state/transaction.h"
 #include "scheduler/state/vms_by_node.h"
@@ -68,13 +71,16 @@ struct Scheduler::Parts : internal::VmRecords {
   class Placer;
   using Verdict = Decision::Verdict;
 
-  Parts(Ledger& ledger, const SchedulerOptions& options)
-      : options(options), engine(ledger, options) {
+  Parts(std::shared_ptr<Ledger> state, const SchedulerOptions& options)
+      : options(options), ledger(std::move(state)), engine(*ledger, options) {
     TrackUnusedMemory();
   }
-  // `ledger` is a copy of that of `other`.
-  Parts(Ledger& ledger, const Parts& other)
-      : VmRecords(other), options(other.options), engine(ledger, options, other.engine.plugins) {
+  // `state` is a copy of the ledger of `other`.
+  Parts(std::shared_ptr<Ledger> state, const Parts& other)
+      : VmRecords(other),
+        options(other.options),
+        ledger(std::move(state)),
+        engine(*ledger, options, other.engine.plugins) {
     TrackUnusedMemory();
     engine.policy_state = other.engine.policy_state;
     // Each copy continues at a pseudo-random generation, so that its handles name no VM elsewhere.
@@ -339,13 +345,8 @@ struct Scheduler::Parts : internal::VmRecords {
     return slot < vms.size() && slots.Contains(static_cast<uint32_t>(slot));
   }
 
-  // A program that was written before generations may rebuild a handle from the older fields.
   bool IsLive(const PlacedVm& vm) const {
-    if (!IsTaken(vm.slot)) return false;
-    const PlacedVm& own = vms[vm.slot];
-    if (vm.id != 0 && vm.id != own.id) return false;
-    if (vm.generation != 0) return vm.generation == own.generation;
-    return vm.node() == own.node() && vm.shape == own.shape && vm.tenant == own.tenant;
+    return IsTaken(vm.slot) && vm.generation == vms[vm.slot].generation;
   }
   absl::Status CheckLive(const PlacedVm& vm) const {
     return IsLive(vm) ? absl::OkStatus() : StaleError(vm.slot);
@@ -359,9 +360,6 @@ struct Scheduler::Parts : internal::VmRecords {
   // With what plug-ins need, which is valid within `transaction`.
   ResidentVm Resident(Transaction& transaction, uint32_t slot, PlacementReason reason) const;
   std::vector<ResidentVm> Residents(Transaction& transaction, PlacementReason reason) const;
-  // By row: the bookings that are neither a VM of this scheduler nor the target of its move.
-  std::vector<int64_t> CountUnknownBookings() const;
-  void AddUnknownBookings(std::vector<ResidentVm>& residents) const;
   void Stamp(std::vector<Move>& moves, PlacementReason reason) const;
   absl::Status BlockedError(const BlockedVm& blocked, const PluginWatch& plugins) const;
   UnusedMemory::Guest GuestOf(uint32_t slot) const;
@@ -382,6 +380,8 @@ struct Scheduler::Parts : internal::VmRecords {
   VmConfig sized;               // the buffer of SpecOf
   std::string joined_features;  // the buffer of SetOptions
   const SchedulerOptions options;
+  // Load and assignment pass it on to the next Parts, so that fleet() keeps its address.
+  const std::shared_ptr<Ledger> ledger;
   Engine engine;
 };
 

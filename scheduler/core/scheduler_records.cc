@@ -56,7 +56,7 @@ absl::Status Scheduler::GetRecord(const PlacedVm& vm, VmRecord& record) const {
 
   absl::InlinedVector<absl::string_view, kMaxGroupsOfAVm> groups;
   for (size_t i = 0; i < own.group_count; ++i) {
-    const absl::string_view name = ledger_.groups().name(own.groups[i]);
+    const absl::string_view name = parts_->ledger->groups().name(own.groups[i]);
     if (!Parts::IsPolicyGroup(name)) groups.push_back(name);  // the policy implies the other
   }
   AssignNames(request.groups, groups);

@@ -19,6 +19,7 @@
 #include "scheduler/core/scheduler_parts.h"
 #include "scheduler/core/stored_values.h"
 #include "scheduler/model/cpu_features.h"
+#include "scheduler/state/ledger.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -101,7 +102,8 @@ class Saver {
 // Books the values of a save in a scheduler, which validates them.
 class Loader {
  public:
-  explicit Loader(Scheduler& scheduler) : scheduler_(scheduler) {}
+  // `ledger` is that of `scheduler`.
+  Loader(Scheduler& scheduler, Ledger& ledger) : scheduler_(scheduler), ledger_(ledger) {}
 
   absl::Status LoadBlock(absl::string_view values) {
     absl::Status status;
@@ -143,7 +145,7 @@ class Loader {
   absl::Status Book(const SavedNode& node) {
     const absl::StatusOr<NodeId> id = scheduler_.AddNode(node.spec);
     if (!id.ok()) return id.status();
-    scheduler_.ledger().SetUnavailable(*id, node.is_unavailable);
+    ledger_.SetUnavailable(*id, node.is_unavailable);
     return scheduler_.SetCpuFeatures(*id, node.cpu_features);
   }
   absl::Status Book(const GroupSpec& group) {
@@ -157,19 +159,13 @@ class Loader {
   }
 
   Scheduler& scheduler_;
+  Ledger& ledger_;
   Scheduler::VmRecord record_;  // keeps its capacity
 };
 
 }  // namespace
 
 absl::Status Scheduler::Save(absl::FunctionRef<absl::Status(absl::string_view)> write) const {
-  const std::vector<int64_t> unknown = parts_->CountUnknownBookings();
-  for (size_t row = 0; row < unknown.size(); ++row) {
-    if (unknown[row] == 0) continue;
-    return absl::FailedPreconditionError(
-        absl::StrCat("cannot save the scheduler: node \"", fleet().name(Fleet::IdOfRow(row)),
-                     "\" has bookings that were made through the ledger"));
-  }
   return Saver(*this, write).Run();
 }
 
@@ -177,14 +173,14 @@ absl::Status Scheduler::Load(absl::FunctionRef<absl::StatusOr<size_t>(absl::Span
   Scheduler loaded(parts_->options);
   // Continuing the count keeps earlier handles, also those of copies, from naming a loaded VM.
   loaded.parts_->last_generation = parts_->last_generation + 1;
-  Loader loader(loaded);
+  Loader loader(loaded, *loaded.parts_->ledger);
   absl::Status status =
       internal::ReadSave(read, [&](absl::string_view values) { return loader.LoadBlock(values); });
   if (!status.ok()) return status;
 
   // An engine refers to its ledger, so the parts cannot move as a whole.
-  ledger_ = std::move(loaded.ledger_);
-  auto parts = std::make_unique<Parts>(ledger_, parts_->options);
+  *parts_->ledger = std::move(*loaded.parts_->ledger);
+  auto parts = std::make_unique<Parts>(parts_->ledger, parts_->options);
   static_cast<internal::VmRecords&>(*parts) = std::move(*loaded.parts_);
   parts->engine.plugins = std::move(parts_->engine.plugins);
   parts_ = std::move(parts);

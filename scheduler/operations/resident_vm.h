@@ -45,7 +45,7 @@ struct Move {
   Holding from{};
   Holding to{};
   bool with_previous = false;  // in the same step as the previous move
-  // Set by Scheduler, and not compared. A generation of 0 stands for whichever VM is in the slot.
+  // Not compared. Scheduler's plans set it, and its methods need the VM's PlacedVm::generation.
   uint64_t generation = 0;
   PlacementReason reason = PlacementReason::kMigrate;
   bool restarts = false;  // stop the guest first, and start it at the target

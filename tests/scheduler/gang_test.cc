@@ -14,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/split_mix.h"
+#include "scheduler/core/scheduler_access.h"
 #include "scheduler/planners/batch.h"
 #include "tests/scheduler/small_fleet.h"
 
@@ -92,7 +93,7 @@ struct BatchWithDuplicate final : Batch {
 
 TEST_F(GangTest, AVmThatTheCallerRejectsLateIsNotBooked) {
   for (const char* name : {"a", "b"}) Add({name, Size(17, 64)});
-  Engine engine(scheduler_.ledger(), {});
+  Engine engine(LedgerOf(scheduler_), {});
   BatchWithDuplicate batch;
   for (const uint32_t vcpus : {4, 4, 12, 12, 1}) {
     batch.vms.push_back({.resources = Size(vcpus), .policy = "least_available"});
@@ -108,7 +109,7 @@ TEST_F(GangTest, AVmThatTheCallerRejectsLateIsNotBooked) {
 TEST_F(GangTest, ARunningMemberIsNeverLeftOutToFitTheOthers) {
   const NodeId small = Add({"small", Size(8, 64)});
   const auto plan = [&](const PlaceRequest& running, const PlaceRequest& added) {
-    Engine engine(scheduler_.ledger(), {});
+    Engine engine(LedgerOf(scheduler_), {});
     Transaction transaction(engine.journal);
     const auto claim = [&](const PlaceRequest& vm) {
       return transaction.Resolve({.vm = vm.vm, .groups = vm.groups}).value();

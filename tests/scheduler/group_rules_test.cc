@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/core/scheduler_access.h"
 #include "tests/scheduler/small_fleet.h"
 
 namespace blixard::scheduler {
@@ -96,8 +97,8 @@ TEST_F(GroupRulesTest, ViolationsFollowLabelsAndRules) {
   b.labels = {{"zone", "w"}};
   ASSERT_TRUE(scheduler_.UpdateNode(b).ok());
   EXPECT_EQ(Violations(), "w:2>1;");
-  EXPECT_EQ(FindViolations(scheduler_.ledger(), b_).at(0).group, "g");
-  EXPECT_TRUE(FindViolations(scheduler_.ledger(), AddInZone("d", "e")).empty());
+  EXPECT_EQ(FindViolations(LedgerOf(scheduler_), b_).at(0).group, "g");
+  EXPECT_TRUE(FindViolations(LedgerOf(scheduler_), AddInZone("d", "e")).empty());
 
   ASSERT_TRUE(scheduler_.SetGroupRules("g", {{kTogether, "zone"}, {kSpread, "zone"}}).ok());
   EXPECT_EQ(Violations(), "n:1>0;");

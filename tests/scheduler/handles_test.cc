@@ -96,7 +96,7 @@ TEST_F(HandlesTest, FindsVmsByTheCallersIdAndBySlot) {
   scheduler_.Remove(vm);
   EXPECT_FALSE(scheduler_.FindById(77).has_value());
   EXPECT_FALSE(scheduler_.FindBySlot(vm.slot).has_value());
-  EXPECT_FALSE(scheduler_.FindBySlot(kUnknownVm).has_value());
+  EXPECT_FALSE(scheduler_.FindBySlot(UINT64_MAX).has_value());
   EXPECT_EQ(Place(1, 77).id, 77U);
 }
 
@@ -153,10 +153,14 @@ TEST_F(HandlesTest, HandlesAndMovesNameNoOtherVmOfARebuiltScheduler) {
        {.vm = {Size(2)}, .node = "a", .id = 2}},
       {"other node", {.vm = {Size(2)}, .node = "a"}, {.vm = {Size(2)}, .node = "b"}},
       {"other size", {.vm = {Size(2)}, .node = "a"}, {.vm = {Size(4)}, .node = "a"}}};
-  Add({.name = "b", .capacity = Size(16, 64)});
   for (const Case& c : cases) {
     SCOPED_TRACE(c.name);
-    Scheduler before(scheduler_.ledger()), after(scheduler_.ledger());
+    Scheduler before;
+    Scheduler after;
+    for (const char* name : {"a", "b"}) {
+      const NodeSpec node = {.name = name, .capacity = Size(16, 64)};
+      ASSERT_TRUE(before.AddNode(node).ok() && after.AddNode(node).ok());
+    }
     PlacedVm old = before.Place(c.old_vm).value();
     const std::vector<Move> plan = before.PlanMigration(old).value();
     const PlacedVm other = after.Adopt(c.new_vm).value();
@@ -171,13 +175,16 @@ TEST_F(HandlesTest, HandlesAndMovesNameNoOtherVmOfARebuiltScheduler) {
   }
 }
 
-TEST_F(HandlesTest, HandleWithoutGenerationMustHaveTheVmsId) {
-  PlacedVm vm = Place(2, 7);
-  vm.generation = 0;
-  vm.id = 8;
-  EXPECT_TRUE(absl::IsNotFound(scheduler_.TryRemove(vm)));
-  vm.id = 7;
-  EXPECT_TRUE(scheduler_.TryRemove(vm).ok());
+TEST_F(HandlesTest, HandlesAndMovesWithoutAGenerationAreStale) {
+  const PlacedVm vm = Place(2, 7);
+  Add({.name = "b", .capacity = Size(16, 64)});
+  Move move = scheduler_.PlanMigration(vm).value().at(0);
+  PlacedVm rebuilt = vm;
+  rebuilt.generation = move.generation = 0;
+  EXPECT_TRUE(absl::IsNotFound(scheduler_.TryRemove(rebuilt)));
+  EXPECT_TRUE(absl::IsNotFound(scheduler_.BeginMoves({move}).status()));
+  move.generation = vm.generation;
+  EXPECT_TRUE(scheduler_.BeginMoves({move}).ok());
 }
 
 TEST_F(HandlesTest, SpecOfAHandleOfAnotherSchedulerIsEmpty) {
@@ -199,16 +206,6 @@ TEST_F(HandlesTest, EveryMethodToleratesANodeThatIsGone) {
     EXPECT_FALSE(scheduler_.PlanMigration(vm, node).ok());
   }
   EXPECT_FALSE(fleet_.is_cordoned(Add({.name = "c", .capacity = Size(16, 64)})));
-}
-
-TEST_F(HandlesTest, BookingsOfALedgerBlockInsteadOfBeingOverlooked) {
-  Place(16);
-  Add({.name = "b", .capacity = Size(16, 64)});
-  Scheduler from_ledger(scheduler_.ledger());
-  EXPECT_THAT(from_ledger.PlanDrain(a_).value().blocked,
-              testing::ElementsAre(testing::Field(&BlockedVm::vm, kUnknownVm)));
-  for (const DomainLoss& loss : from_ledger.PlanFailover(""))
-    EXPECT_EQ(loss.is_absorbed(), loss.domain == "b");
 }
 
 TEST(SchedulerCopyTest, DecidesLikeTheOriginalAndOutlivesIt) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/core/scheduler_access.h"
 #include "scheduler/state/transaction.h"
 #include "tests/scheduler/small_fleet.h"
 
@@ -125,12 +126,12 @@ TEST_F(NodeCapacityTest, AdoptionRefusesPartsThatContradictTheSpec) {
 TEST_F(NodeCapacityTest, UnavailabilityIsIndependentOfTheSpec) {
   const NodeSpec spec = {"a", Size(1)};
   const NodeId a = Add(spec);
-  scheduler_.ledger().SetUnavailable(a, true);
+  LedgerOf(scheduler_).SetUnavailable(a, true);
   scheduler_.SetCordoned(a, false);
   ASSERT_TRUE(scheduler_.UpdateNode(spec).ok());
   EXPECT_EQ(fleet_.spec(a), spec);
   {
-    Journal journal(scheduler_.ledger());
+    Journal journal(LedgerOf(scheduler_));
     Transaction transaction(journal);
     transaction.SetUnavailable(a, false);
     EXPECT_EQ(Count({.vm = {Size(1)}}), 1U);
@@ -143,12 +144,12 @@ TEST_F(NodeCapacityTest, UnavailabilityIsIndependentOfTheSpec) {
 TEST_F(NodeCapacityTest, AClaimCanBookTheNodeWithoutTheTenant) {
   const NodeId a = Add({"a", Size(1)});
   const VmSpec vm = {Size(1)};
-  Claim claim = scheduler_.ledger().Resolve({.vm = vm}).value();
+  Claim claim = LedgerOf(scheduler_).Resolve({.vm = vm}).value();
   claim.counts_for_tenant = false;
-  const Holding holding = scheduler_.ledger().Enter(claim, a);
+  const Holding holding = LedgerOf(scheduler_).Enter(claim, a);
   EXPECT_EQ(fleet_.view(a).used, Size(1));
   EXPECT_EQ(scheduler_.tenants().used({}), TenantAmounts{});
-  scheduler_.ledger().Leave(claim, holding);
+  LedgerOf(scheduler_).Leave(claim, holding);
   EXPECT_EQ(fleet_.view(a).used, Resources{});
 }
 

@@ -20,6 +20,7 @@
 #include "absl/strings/string_view.h"
 #include "memory_optimization/split_mix.h"
 #include "scheduler/core/scheduler.h"
+#include "scheduler/core/scheduler_access.h"
 #include "tests/scheduler/random_cluster.h"
 #include "tests/scheduler/small_fleet.h"
 
@@ -256,7 +257,8 @@ TEST(PluginCachePropertyTest, ChoosesAsWellAsUncachedCalls) {
       for (int i = 0; i < 6; ++i) random.Change(cached);
       PlaceRequest request = random.Request();
       request.vm.policy = "least_available";
-      Scheduler reference(cached.ledger());
+      Scheduler reference;
+      LedgerOf(reference) = LedgerOf(cached);  // a copy of the scheduler would have its plug-in
       ASSERT_TRUE(reference.AddPlugin(uncached).ok());
       ASSERT_EQ(cached.Explain(request).value().reasons,
                 reference.Explain(request).value().reasons);

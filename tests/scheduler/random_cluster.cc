@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/core/scheduler_access.h"
 #include "scheduler/model/policies.h"
 
 namespace blixard::scheduler {
@@ -28,7 +29,7 @@ void RandomCluster::Populate(Scheduler& scheduler, size_t nodes) {
   }
   for (size_t i = 0; has_pools_ && i < kPools; ++i) SetPool(scheduler, i);
   for (size_t row = 0; has_pools_ && row < nodes; ++row)
-    scheduler.ledger().SetCpuFeatures(Fleet::IdOfRow(row), CpuFeatures());
+    LedgerOf(scheduler).SetCpuFeatures(Fleet::IdOfRow(row), CpuFeatures());
   TenantQuota quota;
   quota.amounts.vms = 20;
   CHECK(scheduler.SetQuota("t0", quota).ok());
@@ -156,8 +157,8 @@ void RandomCluster::Change(Scheduler& scheduler) {
     scheduler.RemoveNode(node).IgnoreError();  // fails if it has VMs
   } else if (kind == 2) {
     scheduler.SetCordoned(node, OneIn(2));
-    scheduler.ledger().SetUnavailable(node, OneIn(4));
-    if (has_pools_) scheduler.ledger().SetCpuFeatures(node, CpuFeatures());
+    LedgerOf(scheduler).SetUnavailable(node, OneIn(4));
+    if (has_pools_) LedgerOf(scheduler).SetCpuFeatures(node, CpuFeatures());
     if (has_pools_ && OneIn(4)) SetPool(scheduler, Below(kPools));
   } else if (kind == 3) {
     NodeSpec spec = scheduler.fleet().spec(node);

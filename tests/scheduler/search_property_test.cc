@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/core/scheduler.h"
+#include "scheduler/core/scheduler_access.h"
 #include "scheduler/index/set_kernels.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/operations/trial.h"
@@ -81,7 +82,7 @@ void ForRandomRequests(const auto& check, uint64_t seeds = kPlainSeeds + 12) {
                   .node = std::string(scheduler.fleet().name(Fleet::IdOfRow(row)))})
           .IgnoreError();
     }
-    Engine engine(scheduler.ledger(), {});
+    Engine engine(LedgerOf(scheduler), {});
     for (int step = 0; step < 500; ++step) {
       SCOPED_TRACE(testing::Message() << "seed " << seed << ", step " << step);
       for (int i = 0; i < 4; ++i) random.Change(scheduler);
@@ -185,7 +186,7 @@ TEST(SearchPropertyTest, KeptTiersOfTheLoadEqualTheirDefinition) {
   RandomCluster random(1);
   Scheduler scheduler;
   random.Populate(scheduler, 250);
-  Engine engine(scheduler.ledger(), {});
+  Engine engine(LedgerOf(scheduler), {});
   for (int step = 0; step < 1500; ++step) {
     if (step % 400 == 0) engine.policy_state.load = DrawLoad(scheduler.fleet(), random);
     if (step % 10 == 0) {
@@ -275,7 +276,7 @@ TEST(SearchPropertyTest, FindsTheBestAmongGapsOfOtherTenants) {
                             1 + random.Below(200'000)};
     ASSERT_TRUE(scheduler.Adopt({.vm = {.resources = used}, .node = node.name}).ok());
   }
-  Engine engine(scheduler.ledger(), {});
+  Engine engine(LedgerOf(scheduler), {});
   for (int step = 0; step < 150; ++step) {
     const PlaceRequest request = {
         .vm = {.resources = {500 + random.Below(16'000), 1 + random.Below(99'000)},

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "scheduler/core/codec.h"
+#include "scheduler/core/scheduler_access.h"
 #include "scheduler/model/cpu_features.h"
 #include "tests/scheduler/codec/samples.h"
 #include "tests/scheduler/random_cluster.h"
@@ -58,7 +59,7 @@ std::multiset<std::string> Observe(const Scheduler& scheduler) {
     const PoolTable::Pool& pool = fleet.pools().at(id);
     facts.insert(absl::StrCat(Encoded(pool.spec), pool.used, " ", pool.claims));
   }
-  const GroupTable& groups = scheduler.ledger().groups();
+  const GroupTable& groups = LedgerOf(scheduler).groups();
   for (const GroupSpec& group : scheduler.ListGroups()) {
     facts.insert(absl::StrCat(Encoded(group), groups.members(groups.Find(group.name).value())));
   }
@@ -158,7 +159,7 @@ TEST(RoundTripTest, ARequestCannotJoinTheImplicitGroupOfAPolicy) {
   const VmSpec vm = {.resources = {1000, 1024}, .policy = std::string(policy.name)};
   ASSERT_TRUE(scheduler.Place({.vm = vm}).ok());
   const std::string group = absl::StrCat("default/", policy.name);
-  ASSERT_TRUE(scheduler.ledger().groups().Find(group).ok());
+  ASSERT_TRUE(LedgerOf(scheduler).groups().Find(group).ok());
   EXPECT_EQ(scheduler.Place({.vm = vm, .groups = {group}}).status().code(),
             absl::StatusCode::kNotFound);
   EXPECT_TRUE(scheduler.ListGroups().empty());
@@ -171,7 +172,7 @@ TEST(RoundTripTest, AVmThatChangesItsPolicyChangesItsImplicitGroup) {
     std::vector<std::string> names;
     names.reserve(vm.group_count);
     for (size_t i = 0; i < vm.group_count; ++i)
-      names.emplace_back(scheduler.ledger().groups().name(vm.groups[i]));
+      names.emplace_back(LedgerOf(scheduler).groups().name(vm.groups[i]));
     return names;
   };
   Scheduler scheduler;
@@ -189,7 +190,7 @@ TEST(RoundTripTest, AVmThatChangesItsPolicyChangesItsImplicitGroup) {
     ExpectRoundTrip(scheduler, target);
     EXPECT_EQ(list_groups(scheduler), list_groups(target));
   }
-  EXPECT_FALSE(scheduler.ledger().groups().Find("acme/locality_aware").ok());
+  EXPECT_FALSE(LedgerOf(scheduler).groups().Find("acme/locality_aware").ok());
 }
 
 // The changes that RandomCluster does not make. Many of them are refused.

@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "scheduler/core/save_stream.h"
+#include "scheduler/core/scheduler_access.h"
 
 namespace blixard::scheduler {
 
@@ -91,7 +92,7 @@ Scheduler SampleScheduler() {
   NodeSpec target = SampleNode();
   target.name = SampleRecord().target_node;
   const NodeId node = scheduler.AddNode(target).value();
-  scheduler.ledger().SetUnavailable(scheduler.AddNode(SampleNode()).value(), true);
+  LedgerOf(scheduler).SetUnavailable(scheduler.AddNode(SampleNode()).value(), true);
   absl::Status status = scheduler.SetCpuFeatures(node, {"sse4", "aes", "avx2"});
   status.Update(scheduler.SetFailoverReserve(25));
   status.Update(scheduler.SetPool(SamplePool()));

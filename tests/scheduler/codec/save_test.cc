@@ -76,17 +76,15 @@ TEST(SaveTest, EqualBookingsGiveEqualBytes) {
   EXPECT_EQ(Encoded(other), Encoded(build({"a", "b", "c"})));
 }
 
-TEST(SaveTest, RefusesBookingsOfTheLedgerBeforeItWrites) {
-  Scheduler scheduler = WithNodes({"a"});
-  const PlaceRequest request = SmallVm();
-  const Claim claim = scheduler.ledger().Resolve(request.view()).value();
-  const Holding holding = scheduler.ledger().Enter(claim, scheduler.fleet().Find("a"));
-  const auto write = [](absl::string_view /*bytes*/) { return absl::InternalError("written"); };
-  EXPECT_EQ(scheduler.Save(write).code(), absl::StatusCode::kFailedPrecondition);
-  EXPECT_EQ(Scheduler(scheduler.ledger()).Save(write).code(),
-            absl::StatusCode::kFailedPrecondition);
-  scheduler.ledger().Leave(claim, holding);
-  EXPECT_EQ(Encoded(scheduler), Encoded(WithNodes({"a"})));
+TEST(SaveTest, FleetKeepsItsAddressAcrossLoadAndAssignment) {
+  Scheduler scheduler;
+  const Fleet* const fleet = &scheduler.fleet();
+  ASSERT_EQ(DecodeAll(Encoded(WithNodes({"a"})), scheduler), absl::OkStatus());
+  ASSERT_EQ(&scheduler.fleet(), fleet);
+  EXPECT_EQ(fleet->size(), 1U);
+  scheduler = WithNodes({"a", "b"});
+  ASSERT_EQ(&scheduler.fleet(), fleet);
+  EXPECT_EQ(fleet->size(), 2U);
 }
 
 TEST(SaveTest, StreamsAndStopsAtTheFirstErrorOfTheWriter) {

@@ -4,7 +4,6 @@
 
 #include <functional>
 #include <string>
-#include <type_traits>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -120,9 +119,6 @@ TEST(VmConfigTest, PlacingANamedRequestAllocatesNothing) {
   wave();
   EXPECT_ALLOCATIONS(0, wave());
 }
-
-// An overload would break released callers that take the address.
-static_assert(std::is_member_function_pointer_v<decltype(&Scheduler::Place)>);
 
 TEST(VmConfigTest, PlacingPooledConfigsAllocatesNothing) {
   const std::string text = "a-text-of-more-than-fifteen-bytes";

@@ -26,17 +26,5 @@ TEST(VmOptionsTest, EveryFieldIsCompared) {
   }
 }
 
-namespace own_comparison {
-
-bool operator==(const Scheduler::VmOptions& left, const Scheduler::VmOptions& right) {
-  return left.priority == right.priority;
-}
-
-TEST(VmOptionsTest, ProgramsOwnComparisonTakesPrecedence) {
-  EXPECT_TRUE(Scheduler::VmOptions{.is_pinned = true} == Scheduler::VmOptions{});
-  EXPECT_TRUE(Scheduler::VmOptions{.priority = 1} != Scheduler::VmOptions{});
-}
-
-}  // namespace own_comparison
 }  // namespace
 }  // namespace blixard::scheduler

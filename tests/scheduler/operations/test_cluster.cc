@@ -7,11 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "glog/logging.h"
+#include "scheduler/core/scheduler_access.h"
 
 namespace blixard::scheduler {
 
 TestCluster::TestCluster(const Scheduler& scheduler, absl::Span<const PlacedVm> placed)
-    : ledger(scheduler.ledger()) {
+    : ledger(LedgerOf(scheduler)) {
   for (const PlacedVm& vm : placed) {
     const VmSpec& spec = specs.emplace_back(scheduler.spec(vm));
     const Claim claim = {.vm = &spec,

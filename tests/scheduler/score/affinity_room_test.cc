@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/core/scheduler.h"
+#include "scheduler/core/scheduler_access.h"
 #include "tests/scheduler/random_cluster.h"
 
 namespace blixard::scheduler {
@@ -121,7 +122,7 @@ TEST_F(AffinityRoomTest, AGroupOnOneNodeGetsEnoughRoomAndKeepsIt) {
 TEST_F(AffinityRoomTest, AGroupClaimsPartOfALargeDomainWhileItHasMembers) {
   AddRack("a", 200, {8, 16});
   AddRack("b", 150, {8, 16});
-  const Headroom& headroom = scheduler_.ledger().groups().headroom();
+  const Headroom& headroom = LedgerOf(scheduler_).groups().headroom();
   ASSERT_EQ(Start("g"), 'a');
   EXPECT_EQ(headroom.size(), Headroom::kNodesPerGroup);
   scheduler_.Remove(last_);
@@ -157,10 +158,11 @@ TEST_F(AffinityRoomTest, HeadroomFollowsMembersNodesRulesAndRollbacks) {
     const GroupRule rule = {.kind = GroupRuleKind::kTogether,
                             .key = std::vector{"", "zone", "rack"}[random.Below(3)],
                             .required = random.Below(3) == 0};
-    ASSERT_TRUE(scheduler_.ledger().SetGroupRules(absl::StrCat("g", random.Below(9)), {rule}).ok());
-    const std::vector<bool> claimed = RecountHeadroom(scheduler_.ledger());
+    ASSERT_TRUE(
+        LedgerOf(scheduler_).SetGroupRules(absl::StrCat("g", random.Below(9)), {rule}).ok());
+    const std::vector<bool> claimed = RecountHeadroom(LedgerOf(scheduler_));
     for (size_t row = 0; row < claimed.size(); ++row) {
-      ASSERT_EQ(scheduler_.ledger().groups().headroom().Contains(row), claimed[row])
+      ASSERT_EQ(LedgerOf(scheduler_).groups().headroom().Contains(row), claimed[row])
           << "step " << step << ", row " << row;
     }
   }
