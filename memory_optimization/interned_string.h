@@ -54,8 +54,6 @@ class InternedString {
   constexpr uint32_t hash() const { return text_ == nullptr ? 0 : text_->hash; }
 
   friend constexpr bool operator==(InternedString, InternedString) = default;
-  // A template, so that a program's own operator takes precedence instead of being ambiguous.
-  template <class = void>
   friend std::ostream& operator<<(std::ostream& out, InternedString string) {
     return out << string.view();
   }

@@ -3,7 +3,6 @@
 #define BLIXARD_MEMORY_OPTIMIZATION_CACHE_ARC_CACHE_STATS_H_
 
 #include <cstdint>
-#include <string_view>
 
 namespace blixard::memory {
 
@@ -14,20 +13,6 @@ enum class RemovalReason : uint8_t {
   kInvalidated,  // Invalidate or Clear
   kReplaced,     // another value was put for its key
 };
-
-constexpr std::string_view RemovalReasonName(RemovalReason reason) {
-  switch (reason) {
-    case RemovalReason::kEvicted:
-      return "evicted";
-    case RemovalReason::kExpired:
-      return "expired";
-    case RemovalReason::kInvalidated:
-      return "invalidated";
-    case RemovalReason::kReplaced:
-      return "replaced";
-  }
-  return "unknown";
-}
 
 // Exact once other threads are quiet; read one after the other while they are not.
 struct ArcCacheStats {

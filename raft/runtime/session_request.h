@@ -39,7 +39,6 @@ struct SessionRequest {
 };
 
 inline constexpr size_t kSessionRequestOverhead = 17;
-inline constexpr size_t kTermsOverhead = 12;  // more, with terms
 
 // The smallest id that a client may draw for itself.
 inline constexpr ClientId kFirstUnregisteredClient{uint64_t{1} << 32};

@@ -57,7 +57,6 @@ enum class Routing : uint8_t {
 
 struct ClientOptions {
   std::vector<std::string> endpoints{};  // host:port of some replicas, better all
-  uint64_t client_id = 0;                // ignored: each client draws its own ID
   absl::Duration attempt_timeout = absl::Seconds(3);
   absl::Duration call_timeout =
       absl::Seconds(30);  // over all attempts; for a change 1 hour at most

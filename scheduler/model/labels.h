@@ -22,7 +22,6 @@ inline constexpr size_t kMaxLabels = 64;  // of one VM; as many taints and toler
 inline constexpr size_t kMaxNodeLabels = 255;
 
 // Keys that people know. Any other works as well.
-inline constexpr absl::string_view kDatacenterLabel = "datacenter";
 inline constexpr absl::string_view kZoneLabel = "zone";
 inline constexpr absl::string_view kRackLabel = "rack";
 

@@ -279,15 +279,6 @@ void Fleet::SetFailoverReserve(uint32_t percent) {
   reserve_percent_ = percent;
 }
 
-std::optional<size_t> Fleet::FindUseOfReserve(const Resources& size) const {
-  for (size_t i = 0; i < free_.size() && reserve_percent_ > 0; ++i) {
-    const uint32_t wanted = size.*kDimensions[i].amount;
-    const ReserveUse use = failover_reserve(i);
-    if (wanted > 0 && use.free - wanted < use.reserved) return i;
-  }
-  return std::nullopt;
-}
-
 void Fleet::NoteChange(size_t row) {
   ++rooms_[row].version;
   log_.Add(row);

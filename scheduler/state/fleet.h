@@ -210,8 +210,6 @@ class Fleet {
     return {.reserved = (allocatable_[dimension] * reserve_percent_ + 99) / 100,
             .free = free_[dimension]};
   }
-  // The dimension in which a further VM of this size would use the reserve, if any.
-  std::optional<size_t> FindUseOfReserve(const Resources& size) const;
 
   // Takes room for one VM. CHECKs HasRoom.
   Holding Reserve(NodeId node, const Demand& demand);

@@ -13,20 +13,6 @@ namespace {
 
 constexpr InternedString kPrintedZone = kInterned<"north">;
 
-namespace own_printer {
-
-std::ostream& operator<<(std::ostream& out, InternedString string) {
-  return out << '"' << string.view() << '"';
-}
-
-TEST(InternedStringTest, ProgramsOwnPrinterTakesPrecedence) {
-  std::ostringstream out;
-  out << kPrintedZone << ' ' << InternedString();
-  EXPECT_EQ(out.str(), R"("north" "")");
-}
-
-}  // namespace own_printer
-
 TEST(InternedStringTest, PrintingConvertsBothOperands) {
   std::ostringstream out;
   std::ref(out) << std::cref(kPrintedZone);
