@@ -3,34 +3,41 @@
 Files are named by globs without the extension, e.g. "wal_*" for the headers and sources that begin with wal_.
 """
 
+load("//:public_headers.bzl", "PUBLIC_HEADERS")
 load("//memory_optimization:allocation_test.bzl", "WITH_HOOK")
 load(":defs.bzl", "cc_binary", "cc_library", "cc_test")
 load(":units.bzl", "find_files", "unity_sources")
 
-def directory_library(name, files = ["*"], exclude = [], units = [], public = [], exports = [], srcs = [], **kwargs):
+def directory_library(name, files = ["*"], exclude = [], units = [], exports = [], srcs = [], **kwargs):
     """A cc_library of the directory's headers and sources, apart from *_test.cc.
+
+    Each of its headers that //:public_headers.bzl lists gets a public target of its name, which links the library. A
+    target that has that name already takes its place.
 
     Args:
       name: the target's name, by convention the directory's.
       files: the files to take, if not all.
       exclude: files that belong to another target.
       units: a list of files for each extra translation unit. All other sources are compiled as one.
-      public: headers that outside projects may include. Each gets a public target of its name, which links the library.
       exports: files of a library in `deps` whose headers this library's users may include too.
       srcs: generated sources, which are compiled alone.
       **kwargs: passed to cc_library.
     """
+    headers = find_files(files, ".h", exclude)
     cc_library(
         name = name,
         srcs = srcs + unity_sources(name, find_files(files, ".cc", exclude + ["*_test"]), units),
-        hdrs = depset(find_files(files, ".h", exclude) + find_files(exports, ".h")).to_list(),
+        hdrs = depset(headers + find_files(exports, ".h")).to_list(),
         features = ["layering_check", "parse_headers"],
         **kwargs
     )
-    for header in public:
+    for header in headers:
+        target = header[:-len(".h")]
+        if "%s/%s" % (native.package_name(), header) not in PUBLIC_HEADERS or native.existing_rule(target):
+            continue
         cc_library(
-            name = header,
-            hdrs = [header + ".h"],
+            name = target,
+            hdrs = [header],
             features = ["-layering_check"],  # the library has the header's dependencies
             visibility = ["//visibility:public"],
             deps = [name],
