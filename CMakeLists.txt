@@ -79,14 +79,14 @@ endfunction()
 set(hook beneath entries environment flame_graph hook)
 list(TRANSFORM hook REPLACE ".+" "memory_optimization/tracker/allocation_\\0.cc")
 list(JOIN hook | hook_expression)
-file(GLOB memory RELATIVE ${PROJECT_SOURCE_DIR} memory_optimization/*/BUILD.bazel)
-list(TRANSFORM memory REPLACE /BUILD.bazel "")
-blixard_library(memory_optimization DIRECTORIES ${memory} EXCLUDE "grpc_slice|${hook_expression}"
+blixard_library(memory_optimization DIRECTORIES memory_optimization EXCLUDE "grpc_slice|${hook_expression}"
   LINK absl::base absl::cleanup absl::flat_hash_map absl::flat_hash_set absl::function_ref absl::hash
        absl::inlined_vector absl::span absl::status absl::statusor absl::str_format absl::strings absl::symbolize
        absl::throw_delegate absl::time ${fmt} ${glog} ${hwy} ${lz4} ${xxhash} ${zstd} Threads::Threads ${CMAKE_DL_LIBS})
-# Highway includes this file again for each instruction set.
-set_source_files_properties(memory_optimization/columns/column_kernels.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# Separate objects, so that only their users link fmt, Highway, LZ4 and zstd.
+set(separate bytes/bytes_format cache/compressed_block cache/compressed_cache columns/column_kernels)
+list(TRANSFORM separate REPLACE ".+" "memory_optimization/\\0.cc")
+set_source_files_properties(${separate} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # Nothing refers to the hook's objects, so they are linked as a whole.
 blixard_library(hook_objects FILES ${hook} LINK blixard_memory_optimization ${mimalloc}

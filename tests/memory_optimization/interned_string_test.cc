@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <functional>
-#include <ostream>
 #include <sstream>
 
 #include "memory_optimization/interned_constant.h"
