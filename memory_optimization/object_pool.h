@@ -17,33 +17,53 @@
 
 namespace blixard::memory {
 
-// The policy run on release, before the object waits for its next user: T::Reset() where there is
-// one, else T::Clear(), else nothing. A policy of your own is a type with a static Reset(T&); it
-// must leave no trace of the last user. An object whose policy throws is destroyed instead.
+namespace internal {
+
+template <class T>
+concept HasReset = requires(T& object) { object.Reset(); };
+template <class T>
+concept HasClear = requires(T& object) { object.Clear(); };
+
+template <class Class>
+Class* DeclaringClass(void (Class::*)());
+
+// A stream's clear() resets only its error flags, and an inherited one misses the members that a
+// derived class adds.
+template <class T>
+concept IsClearableContainer = requires(T& object) {
+  object.begin() != object.end();
+  requires sizeof(*internal::DeclaringClass(&T::clear)) == sizeof(T);
+};
+
+}  // namespace internal
+
+// A policy runs on release, before the object waits for its next user. It is a type with a static
+// Reset(T&). An object whose policy throws is destroyed instead.
 //
-// Standard containers have neither method, so they keep their content. To clear them, use
-// ClearKeepingCapacity (vector_pool.h).
+// The default policy calls T::Reset(), or else T::Clear(), or else a container's clear(). Any other
+// type does not compile, so that no user sees the data of the last one by accident. See also
+// ClearKeepingCapacity (vector_pool.h), which limits a container's capacity.
 struct ResetOrClear {
   template <class T>
-  static void Reset(T& object) noexcept(IsNoexcept<T>()) {
-    if constexpr (requires { object.Reset(); }) {
+  static void Reset(T& object) {
+    if constexpr (internal::HasReset<T>) {
       object.Reset();
-    } else if constexpr (requires { object.Clear(); }) {
+    } else if constexpr (internal::HasClear<T>) {
       object.Clear();
-    }
-  }
-
- private:
-  template <class T>
-  static constexpr bool IsNoexcept() {
-    if constexpr (requires(T& object) { object.Reset(); }) {
-      return noexcept(std::declval<T&>().Reset());
-    } else if constexpr (requires(T& object) { object.Clear(); }) {
-      return noexcept(std::declval<T&>().Clear());
+    } else if constexpr (internal::IsClearableContainer<T>) {
+      object.clear();
     } else {
-      return true;
+      static_assert(internal::IsClearableContainer<T>,
+                    "this pool would hand out its last user's data: give T a public Reset(), which "
+                    "may be empty, or use ObjectPool<T, KeepContent>");
     }
   }
+};
+
+// The policy for objects whose next user may see their content, e.g. connections.
+struct KeepContent {
+  template <class T>
+  static void Reset(T& /*object*/) noexcept {}
 };
 
 // Thread-safe; objects may be released on any thread, at any time: from destructors of thread-local
@@ -60,13 +80,19 @@ class ObjectPool final {
   explicit ObjectPool(std::string_view name, const PoolConfig& config = {})
       : core_(new Core(name, config, &Core::ConstructDefault)), key_(core_->key()) {}
   // Builds each object with `factory()`, so T needs no default, copy or move constructor. Acquire
-  // and Warm call the factory without a lock, possibly on several threads at once.
+  // and Warm call the factory without a lock, possibly on several threads at once. The default
+  // policy then needs T::Reset() or T::Clear(), because clear() would undo the factory's work.
   template <std::copy_constructible Factory>
     requires std::same_as<std::invoke_result_t<const Factory&>, T>
   ObjectPool(std::string_view name, const PoolConfig& config, Factory factory)
       : core_(new Core(name, config,
                        [make = std::move(factory)](void* place) { return new (place) T(make()); })),
-        key_(core_->key()) {}
+        key_(core_->key()) {
+    static_assert(
+        !std::same_as<Policy, ResetOrClear> || internal::HasReset<T> || internal::HasClear<T>,
+        "the default policy cannot restore what the factory built: give T a public Reset(), which "
+        "may be empty, or use ObjectPool<T, KeepContent> (or ClearKeepingCapacity<>)");
+  }
   ~ObjectPool() { core_->Unref(); }
   ObjectPool(const ObjectPool&) = delete;
   ObjectPool& operator=(const ObjectPool&) = delete;

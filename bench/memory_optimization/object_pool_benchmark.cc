@@ -29,6 +29,7 @@ using memory::Pooled;
 
 template <size_t kBytes>
 struct Block {
+  void Reset() noexcept {}  // as with an allocator, the content stays
   std::array<uint64_t, kBytes / 8> words;
 };
 

@@ -70,6 +70,7 @@ struct Item {
 TEST(ForkTest, AChildDestroysAPoolThatAnotherThreadWasTrimming) {
   static std::atomic<int> step = 0;
   struct Slow {
+    void Reset() {}
     ~Slow() {
       step = 1;
       Await([] { return step == 2; });

@@ -83,7 +83,7 @@ int CountForeignObjects(Use use) {
 }
 
 int CheckAcquire() {
-  ObjectPool<int> pool("numbers");
+  ObjectPool<int, KeepContent> pool("numbers");
   return CountForeignObjects([&pool] { return pool.Acquire().get(); });
 }
 
@@ -118,7 +118,7 @@ int CountMissedMoves(void (*between)()) {
   return kRounds - static_cast<int>(pool.Stats().returned_elsewhere);
 }
 
-int CheckRelease() { return CountMissedMoves<int>(&MovingFiber::Move); }
+int CheckRelease() { return CountMissedMoves<std::string>(&MovingFiber::Move); }
 
 int CheckResetThatMoves() {
   struct Request {

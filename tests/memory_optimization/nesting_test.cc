@@ -144,12 +144,14 @@ TYPED_TEST(NestingTest, WorksInAClass) { EXPECT_TRUE(TypeParam().Use()); }
 TYPED_TEST(NestingTest, WorksInAPoolWithAndWithoutChecks) {
   for (const bool has_checks : {false, true}) {
     SCOPED_TRACE(has_checks ? "with checks" : "without checks");
-    ObjectPool<TypeParam> pool("outer", {.min_size = 2, .record_call_sites = has_checks});
+    ObjectPool<TypeParam, KeepContent> pool("outer",
+                                            {.min_size = 2, .record_call_sites = has_checks});
     pool.Warm();
     for (int round = 0; round < 2; ++round) {
       VisitRegistries();
-      const Pooled<TypeParam> objects[] = {pool.Acquire(), pool.Acquire(), pool.Acquire()};
-      for (const Pooled<TypeParam>& object : objects) EXPECT_TRUE(object->Use());
+      const Pooled<TypeParam, KeepContent> objects[] = {pool.Acquire(), pool.Acquire(),
+                                                        pool.Acquire()};
+      for (const Pooled<TypeParam, KeepContent>& object : objects) EXPECT_TRUE(object->Use());
     }
     PoolRegistry::Global().TrimIdle();
     EXPECT_EQ(pool.Stats().idle, 2U);
@@ -172,7 +174,8 @@ TYPED_TEST(NestingTest, WorksInACache) {
 }
 
 TEST(IdleObjectTest, AMovableTypeCanOptOutOfPoisoning) {
-  ObjectPool<int> pool("accessed", {.record_call_sites = true, .poison_idle_objects = false});
+  ObjectPool<int, KeepContent> pool("accessed",
+                                    {.record_call_sites = true, .poison_idle_objects = false});
   int* const idle = pool.Acquire().get();
   EXPECT_EQ(*idle, 0);
   *idle = 7;
@@ -182,7 +185,7 @@ TEST(IdleObjectTest, AMovableTypeCanOptOutOfPoisoning) {
 TEST(IdleObjectDeathTest, AnExemptTypeKeepsItsCallSite) {
   EXPECT_DEATH(
       {
-        ObjectPool<WithStringPool> pool("leaky", {.record_call_sites = true});
+        ObjectPool<WithStringPool, KeepContent> pool("leaky", {.record_call_sites = true});
         static_cast<void>(pool.Acquire().Detach());
       },
       "1 acquired at .*nesting_test.cc");

@@ -36,14 +36,17 @@ struct Clearable {
 };
 struct Plain {
   int value = 7;
+  void Reset() { value = 7; }
 };
 struct SetToNine {
   static void Reset(Plain& plain) { plain.value = 9; }
 };
 struct alignas(256) Wide {
+  void Reset() {}
   char bytes[300] = {};
 };
 struct Counted {
+  void Reset() {}
   Counted() { ++alive; }
   ~Counted() { --alive; }
   static inline int alive = 0;
@@ -70,16 +73,24 @@ TEST(ObjectPoolTest, AReleasedObjectComesBackResetWithItsCapacity) {
   EXPECT_EQ(again->resets, 1);
 }
 
-TEST(ObjectPoolTest, TheResetPolicyIsResetThenClearThenNothing) {
+TEST(ObjectPoolTest, ThePolicyDecidesWhatTheNextUserSees) {
   ObjectPool<Clearable> clearables("clearables");
   clearables.Acquire()->value = 5;
   EXPECT_EQ(clearables.Acquire()->value, 0);
-  ObjectPool<Plain> plains("plains");
-  plains.Acquire()->value = 5;
-  EXPECT_EQ(plains.Acquire()->value, 5);
+  ObjectPool<Plain, KeepContent> kept("kept");
+  kept.Acquire()->value = 5;
+  EXPECT_EQ(kept.Acquire()->value, 5);
   ObjectPool<Plain, SetToNine> nines("nines");
   nines.Acquire()->value = 5;
   EXPECT_EQ(nines.Acquire()->value, 9);
+}
+
+TEST(ObjectPoolTest, AContainerArrivesEmptyWithItsCapacity) {
+  ObjectPool<std::string> pool("texts");
+  pool.Acquire()->assign(1000, 'x');
+  const Pooled<std::string> text = pool.Acquire();
+  EXPECT_EQ(*text, "");
+  EXPECT_GE(text->capacity(), 1000U);
 }
 
 TEST(ObjectPoolTest, AGuardMovesAndEmptiesItsSource) {
@@ -259,6 +270,7 @@ TEST(ObjectPoolTest, AnObjectThatCannotBeResetIsDestroyed) {
 }
 
 struct Fragile {
+  void Reset() {}
   Fragile() {
     if (fail) throw std::runtime_error("no");
   }
@@ -372,6 +384,7 @@ TEST(ObjectPoolDeathTest, ImpossibleConfigurationsAreNamed) {
 }
 
 struct Immovable {
+  void Reset() {}
   explicit Immovable(int value) : value(value) {}
   Immovable(Immovable&&) = delete;
   int value;

@@ -21,6 +21,7 @@ namespace {
 
 struct Slot {
   int owner = 0;  // written by whoever holds the object: two owners would race
+  void Reset() {}
 };
 
 class Exchange {
@@ -265,9 +266,9 @@ TEST(ObjectPoolThreadsTest, StatisticsMayBeReadAtAnyTime) {
 }
 
 TEST(ObjectPoolThreadsTest, TheLongestWaitDoesNotOverflow) {
-  ObjectPool<int> pool("one", {.max_size = 1,
-                               .on_exhausted = OnExhausted::kWait,
-                               .wait_at_most = std::chrono::nanoseconds::max()});
+  ObjectPool<int, KeepContent> pool("one", {.max_size = 1,
+                                            .on_exhausted = OnExhausted::kWait,
+                                            .wait_at_most = std::chrono::nanoseconds::max()});
   const std::jthread holder([held = pool.Acquire()]() mutable {
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
     held.Reset();

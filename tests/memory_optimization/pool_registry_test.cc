@@ -26,9 +26,9 @@ std::map<std::string, PoolStats> Snapshot() {
 TEST(PoolRegistryTest, ShowsPoolsOfBothKindsWhileTheyLive) {
   const size_t before = PoolRegistry::Global().size();
   {
-    ObjectPool<int> objects("test objects");
+    ObjectPool<int, KeepContent> objects("test objects");
     BufferPool buffers({.name = "test buffers"});
-    const Pooled<int> object = objects.Acquire();
+    const Pooled<int, KeepContent> object = objects.Acquire();
     const Buffer buffer = buffers.AcquireCopy("abc").value();
     EXPECT_EQ(PoolRegistry::Global().size(), before + 2);
     std::map<std::string, PoolStats> pools = Snapshot();
@@ -40,9 +40,10 @@ TEST(PoolRegistryTest, ShowsPoolsOfBothKindsWhileTheyLive) {
 }
 
 TEST(PoolRegistryTest, TrimIdleLeavesEveryPoolItsMinimum) {
-  ObjectPool<int> pool("trimmed", {.min_size = 2, .max_size = 8});
+  ObjectPool<int, KeepContent> pool("trimmed", {.min_size = 2, .max_size = 8});
   {
-    const Pooled<int> objects[] = {pool.Acquire(), pool.Acquire(), pool.Acquire(), pool.Acquire()};
+    const Pooled<int, KeepContent> objects[] = {pool.Acquire(), pool.Acquire(), pool.Acquire(),
+                                                pool.Acquire()};
   }
   ASSERT_EQ(pool.Stats().idle, 4u);
   EXPECT_GE(PoolRegistry::Global().TrimIdle(), 2u);
@@ -53,7 +54,7 @@ TEST(PoolRegistryTest, TrimIdleLeavesEveryPoolItsMinimum) {
 TEST(PoolRegistryDeathTest, SealHoldsForPoolsOfNowAndOfLater) {
   EXPECT_DEATH(
       {
-        ObjectPool<int> early("early");
+        ObjectPool<int, KeepContent> early("early");
         PoolRegistry::Global().Seal();
         (void)early.Acquire();
       },
@@ -61,21 +62,21 @@ TEST(PoolRegistryDeathTest, SealHoldsForPoolsOfNowAndOfLater) {
   EXPECT_DEATH(
       {
         PoolRegistry::Global().Seal();
-        ObjectPool<int> late("late");
+        ObjectPool<int, KeepContent> late("late");
         (void)late.Acquire();
       },
       "pool \"late\" is sealed and would grow");
-  ObjectPool<int> warm("warm", {.min_size = 1});
+  ObjectPool<int, KeepContent> warm("warm", {.min_size = 1});
   warm.Warm();
   PoolRegistry::Global().Seal();
   EXPECT_TRUE(warm.Acquire());  // nothing grows
   PoolRegistry::Global().Seal(false);
-  ObjectPool<int> open("open");
+  ObjectPool<int, KeepContent> open("open");
   EXPECT_TRUE(open.Acquire());
 }
 
 TEST(PoolRegistryDeathTest, SealSkipsExemptPoolsOfNowAndOfLater) {
-  ObjectPool<int> early("early", {.exempt_from_registry_seal = true});
+  ObjectPool<int, KeepContent> early("early", {.exempt_from_registry_seal = true});
   PoolRegistry::Global().Seal();
   BufferPool late({.exempt_from_registry_seal = true});
   EXPECT_TRUE(early.Acquire());
@@ -87,7 +88,7 @@ TEST(PoolRegistryDeathTest, SealSkipsExemptPoolsOfNowAndOfLater) {
 }
 
 TEST(PoolRegistryDeathTest, TrimIdleSparesSealedPools) {
-  ObjectPool<int> objects("objects");
+  ObjectPool<int, KeepContent> objects("objects");
   BufferPool buffers({.name = "payloads"});
   ASSERT_TRUE(objects.Acquire() && buffers.Acquire(1000).ok());
   PoolRegistry::Global().Seal();
@@ -99,7 +100,8 @@ TEST(PoolRegistryDeathTest, TrimIdleSparesSealedPools) {
 }
 
 struct PoolOwner {
-  ObjectPool<int> inner{"inner"};
+  void Reset() {}
+  ObjectPool<int, KeepContent> inner{"inner"};
 };
 
 TEST(PoolRegistryTest, TrimIdleDestroysObjectsThatOwnPoolsInAnAdoptedPool) {
@@ -117,6 +119,7 @@ TEST(PoolRegistryTest, TrimIdleDestroysObjectsThatOwnPoolsInAnAdoptedPool) {
 TEST(PoolRegistryTest, OverlappingTrimsKeepTheMinimum) {
   static bool starts_another_trim = false;
   struct Object {
+    void Reset() {}
     ~Object() {
       if (!std::exchange(starts_another_trim, false)) return;
       std::thread([] { PoolRegistry::Global().TrimIdle(); }).join();
@@ -152,7 +155,7 @@ TEST(PoolRegistryTest, PoolsMayComeAndGoWhileOthersLook) {
     while (!done) Snapshot();
   });
   for (int i = 0; i < 300; ++i) {
-    ObjectPool<int> pool("brief");
+    ObjectPool<int, KeepContent> pool("brief");
     pool.Acquire().Reset();
   }
   done = true;

@@ -8,16 +8,16 @@ namespace blixard::memory {
 namespace {
 
 TEST(RegistryBalanceTest, AnObjectStillOutIsNamed) {
-  ObjectPool<int> pool("kept");
+  ObjectPool<int, KeepContent> pool("kept");
   const LiveObjects before = CountLiveObjects();
-  const Pooled<int> kept = pool.Acquire();
+  const Pooled<int, KeepContent> kept = pool.Acquire();
   EXPECT_EQ(DescribeImbalance(before, CountLiveObjects()),
             "pool \"kept\": 0 objects out before the test, 1 after it\n");
 }
 
 TEST(RegistryBalanceTest, GivingBackMoreThanWasTakenIsFine) {
-  ObjectPool<int> pool("returned");
-  Pooled<int> early = pool.Acquire();
+  ObjectPool<int, KeepContent> pool("returned");
+  Pooled<int, KeepContent> early = pool.Acquire();
   const LiveObjects before = CountLiveObjects();
   early.Reset();
   EXPECT_EQ(DescribeImbalance(before, CountLiveObjects()), "");
@@ -25,9 +25,9 @@ TEST(RegistryBalanceTest, GivingBackMoreThanWasTakenIsFine) {
 
 TEST(RegistryBalanceTest, APoolMadeMeanwhileStartsAtZero) {
   const LiveObjects before = CountLiveObjects();
-  ObjectPool<int> pool("late");
+  ObjectPool<int, KeepContent> pool("late");
   EXPECT_EQ(DescribeImbalance(before, CountLiveObjects()), "");
-  const Pooled<int> kept = pool.Acquire();
+  const Pooled<int, KeepContent> kept = pool.Acquire();
   EXPECT_NE(DescribeImbalance(before, CountLiveObjects()), "");
 }
 

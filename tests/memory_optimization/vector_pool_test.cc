@@ -10,7 +10,11 @@
 #include <string>
 #include <unordered_set>
 
+#include "absl/container/flat_hash_set.h"
+#include "memory_optimization/array_vec.h"
 #include "memory_optimization/expect_allocations.h"
+#include "memory_optimization/flat_map.h"
+#include "memory_optimization/small_vec.h"
 
 namespace blixard::memory {
 namespace {
@@ -66,17 +70,21 @@ TEST(VectorPoolTest, SteadyUseAllocatesNothing) {
   EXPECT_ALLOCATIONS(0, { use(); });
 }
 
-TEST(VectorPoolTest, ContainersAreClearedOnlyWithThePolicy) {
+TEST(VectorPoolTest, ContainersAreClearedWithAndWithoutThePolicy) {
   const auto check = []<class T>(const T& content) {
-    ObjectPool<T> keeping("keeping");
+    ObjectPool<T> by_default("default");
     ObjectPool<T, ClearKeepingCapacity<>> clearing("clearing");
-    *keeping.Acquire() = *clearing.Acquire() = content;
-    EXPECT_TRUE(*keeping.Acquire() == content);
+    *by_default.Acquire() = *clearing.Acquire() = content;
+    EXPECT_TRUE(by_default.Acquire()->empty());
     EXPECT_TRUE(clearing.Acquire()->empty());
   };
   check(std::string("token"));
   check(std::deque<int>{1});
   check(std::map<int, int>{{1, 2}});
+  check(absl::flat_hash_set<int>{1});
+  check(FlatMap<int, int>{{1, 2}});
+  check(SmallVec<int, 2>{1});
+  check(ArrayVec<int, 2>{1});
 }
 
 TEST(VectorPoolTest, BucketsAboveTheCapAreFreed) {

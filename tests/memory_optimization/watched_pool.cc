@@ -10,6 +10,7 @@ namespace {
 
 struct Message {
   char bytes[64] = {};
+  void Reset() {}
 };
 using Pool = blixard::memory::ObjectPool<Message>;
 
@@ -32,6 +33,7 @@ void UseMany(Pool& pool) {
 void UseNested() {
   struct Owner {
     Pool inner{"inner"};
+    void Reset() {}
   };
   blixard::memory::ObjectPool<Owner> owners("owners");
   owners.Acquire().Reset();

@@ -17,7 +17,7 @@ namespace {
 
 // The fast paths are inline, so they are compiled with the user's flags.
 void UseMemory() {
-  blixard::memory::ObjectPool<int> pool("numbers", {.max_size = 1});
+  blixard::memory::ObjectPool<int, blixard::memory::KeepContent> pool("numbers", {.max_size = 1});
   blixard::memory::ArcCache<int, int> cache({.name = "squares", .max_entries = 10});
   const auto use = [&] {
     CHECK(pool.Acquire());

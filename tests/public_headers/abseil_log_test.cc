@@ -20,7 +20,7 @@ struct CountingSink : absl::LogSink {
 }  // namespace
 
 int main() {
-  blixard::memory::ObjectPool<int> pool("numbers", {.max_size = 1});
+  blixard::memory::ObjectPool<int, blixard::memory::KeepContent> pool("numbers", {.max_size = 1});
   CountingSink sink;
   LOG(INFO).ToSinkOnly(&sink) << "only Abseil's LOG has ToSinkOnly";
   CHECK_EQ(sink.entries, 1);

@@ -8,20 +8,20 @@ namespace blixard::raft {
 namespace {
 
 TEST(PoolCensusTest, NamesThePoolOfAnObjectThatIsOut) {
-  memory::ObjectPool<int> pool("census_test");
+  memory::ObjectPool<int, memory::KeepContent> pool("census_test");
   const PoolCensus before;
   {
-    const memory::Pooled<int> held = pool.Acquire();
+    const memory::Pooled<int, memory::KeepContent> held = pool.Acquire();
     EXPECT_EQ(before.Difference(), "not all pooled objects came back: census_test 1");
   }
   EXPECT_EQ(before.Difference(), "");
 }
 
 TEST(PoolCensusTest, WhatWasOutBeforeMayStayOut) {
-  memory::ObjectPool<int> pool("census_test");
-  const memory::Pooled<int> held = pool.Acquire();
+  memory::ObjectPool<int, memory::KeepContent> pool("census_test");
+  const memory::Pooled<int, memory::KeepContent> held = pool.Acquire();
   const PoolCensus before;
-  const memory::Pooled<int> another = pool.Acquire();
+  const memory::Pooled<int, memory::KeepContent> another = pool.Acquire();
   EXPECT_NE(before.Difference(), "");
 }
 

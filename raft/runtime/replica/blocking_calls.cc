@@ -105,10 +105,13 @@ class Answer final : public ProposalListener, public ReadListener {
     memory::Pooled<Answer> guard = pool.Acquire();
     Answer& answer = *guard;
     answer.guard_ = std::move(guard);
-    answer.is_one_done_ = false;
     return answer;
   }
   void Release() { const memory::Pooled<Answer> guard = std::move(guard_); }
+  void Reset() {  // for the pool
+    is_one_done_ = false;
+    result_.reset();
+  }
 
   void OnProposalEnd(const RaftProposal& proposal, ProposalEnd end) override {
     Set(ResultOf(proposal, end));
@@ -129,7 +132,7 @@ class Answer final : public ProposalListener, public ReadListener {
     const bool was_woken = SleepFor(limit);
     if (!is_one_done_.exchange(true)) return std::nullopt;
     if (!was_woken) SleepFor(absl::InfiniteDuration());  // or the next call would get this wake-up
-    std::optional<absl::StatusOr<std::string>> result = std::exchange(result_, std::nullopt);
+    std::optional<absl::StatusOr<std::string>> result = std::move(result_);
     Release();
     return result;
   }
@@ -138,7 +141,6 @@ class Answer final : public ProposalListener, public ReadListener {
   void Set(absl::StatusOr<std::string> result) {
     result_ = std::move(result);
     if (!is_one_done_.exchange(true)) return CallerWaker::Wake(woken_);
-    result_.reset();
     Release();
   }
 

@@ -30,7 +30,7 @@ class PoolTrimmerTest : public testing::Test {
     }
   }
 
-  memory::ObjectPool<int> pool_{"trimmed", {.min_size = 4, .max_size = 8000}};
+  memory::ObjectPool<int, memory::KeepContent> pool_{"trimmed", {.min_size = 4, .max_size = 8000}};
   PoolTrimmer trimmer_;
 };
 
