@@ -35,6 +35,13 @@ struct HeapBytes {
   }
 };
 
+// Unlike a move, a copy keeps the capacity of strings and vectors.
+template <class T>
+void CopyDefault(T& value) {
+  const T blank{};
+  value = blank;
+}
+
 memory::ObjectPool<VmConfig>& VmConfigPool() {
   // Never destroyed: static objects of other files may hold some until the end.
   static auto& pool = *new memory::ObjectPool<VmConfig>(
@@ -44,25 +51,43 @@ memory::ObjectPool<VmConfig>& VmConfigPool() {
 
 }  // namespace
 
+void VmConfig::Clear(Label& label) { CopyDefault(label); }
+
+void VmConfig::Clear(NamedAmount& amount) { CopyDefault(amount); }
+
+void VmConfig::Clear(Toleration& toleration) { CopyDefault(toleration); }
+
+void VmConfig::Clear(LabelExpression& expression) {
+  ResizeForOverwrite(expression.values, 0);
+  CopyDefault(expression);
+}
+
+void VmConfig::Clear(Preference& preference) {
+  ResizeForOverwrite(preference.expression.values, 0);
+  CopyDefault(preference);
+}
+
 void VmConfig::SetSpec(const VmSpec& from) {
   // Once all vectors have the right sizes, copy assignment reuses every element.
-  Resize(spec.others, from.others.size());
-  Resize(spec.pools, from.pools.size());
-  Resize(spec.devices.models, from.devices.models.size());
+  ResizeForOverwrite(spec.others, from.others.size());
+  ResizeForOverwrite(spec.pools, from.pools.size());
+  ResizeForOverwrite(spec.devices.models, from.devices.models.size());
   const auto resize_expressions = [&](auto& expressions, const auto& like) {
-    Resize(expressions, like.size());
-    for (size_t i = 0; i < like.size(); ++i) Resize(expressions[i].values, like[i].values.size());
+    ResizeForOverwrite(expressions, like.size());
+    for (size_t i = 0; i < like.size(); ++i)
+      ResizeForOverwrite(expressions[i].values, like[i].values.size());
   };
   resize_expressions(spec.required, from.required);
-  Resize(spec.alternatives, from.alternatives.size());
+  ResizeForOverwrite(spec.alternatives, from.alternatives.size());
   for (size_t i = 0; i < from.alternatives.size(); ++i) {
     resize_expressions(spec.alternatives[i], from.alternatives[i]);
   }
-  Resize(spec.preferred, from.preferred.size());
+  ResizeForOverwrite(spec.preferred, from.preferred.size());
   for (size_t i = 0; i < from.preferred.size(); ++i) {
-    Resize(spec.preferred[i].expression.values, from.preferred[i].expression.values.size());
+    ResizeForOverwrite(spec.preferred[i].expression.values,
+                       from.preferred[i].expression.values.size());
   }
-  Resize(spec.tolerations, from.tolerations.size());
+  ResizeForOverwrite(spec.tolerations, from.tolerations.size());
   spec = from;
   resources = from.resources;
 }

@@ -3,6 +3,7 @@
 #ifndef BLIXARD_SCHEDULER_MODEL_VM_CONFIG_H_
 #define BLIXARD_SCHEDULER_MODEL_VM_CONFIG_H_
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -42,22 +43,19 @@ struct VmConfig {
   internal::SpareElements spare{};
 
   // Resizes a vector of this object without freeing the memory of removed elements. Added elements
-  // have unspecified values: assign every field.
+  // have their default values. Fill the vectors within them by Resize or Assign too.
   template <class T>
   void Resize(std::vector<T>& elements, size_t size) {
-    std::vector<T>& unused = std::get<std::vector<T>>(spare);
-    for (; elements.size() > size; elements.pop_back())
-      unused.push_back(std::move(elements.back()));
-    for (; elements.size() < size && !unused.empty(); unused.pop_back()) {
-      elements.push_back(std::move(unused.back()));
-    }
-    elements.resize(size);
+    const size_t kept = elements.size();
+    ResizeForOverwrite(elements, size);
+    // From the back, so that filling from the front gives each element its own memory again.
+    for (size_t i = size; i > kept; --i) Clear(elements[i - 1]);
   }
 
   // Copies `from` into a vector of this object, reusing memory.
   template <class T, class Range>
   void Assign(std::vector<T>& elements, const Range& from) {
-    Resize(elements, static_cast<size_t>(from.size()));
+    ResizeForOverwrite(elements, static_cast<size_t>(from.size()));
     std::copy(from.begin(), from.end(), elements.begin());
   }
 
@@ -66,6 +64,28 @@ struct VmConfig {
 
   // Clears all fields. Keeps their memory, unless it exceeds 128 KiB in total.
   void Reset() noexcept;
+
+ private:
+  // Added elements may have an earlier user's values.
+  template <class T>
+  void ResizeForOverwrite(std::vector<T>& elements, size_t size) {
+    auto& unused = std::get<std::vector<T>>(spare);
+    for (; elements.size() > size; elements.pop_back())
+      unused.push_back(std::move(elements.back()));
+    for (; elements.size() < size && !unused.empty(); unused.pop_back()) {
+      elements.push_back(std::move(unused.back()));
+    }
+    elements.resize(size);
+  }
+
+  // Each restores the default value, and keeps the memory.
+  static void Clear(std::string& text) { text.clear(); }
+  static void Clear(Label& label);
+  static void Clear(NamedAmount& amount);
+  static void Clear(Toleration& toleration);
+  void Clear(LabelExpression& expression);
+  void Clear(Preference& preference);
+  void Clear(std::vector<LabelExpression>& expressions) { ResizeForOverwrite(expressions, 0); }
 };
 
 inline constexpr std::array kVmConfigLimits = {

@@ -28,6 +28,66 @@ TEST(VmConfigTest, TheNextTenantSeesNothingOfTheLast) {
   EXPECT_EQ(config->resources, Resources{});
 }
 
+// Fills every kind of element with values that differ from the defaults.
+void FillAsOneTenant(VmConfig& config) {
+  const std::string text = "a-secret-of-more-than-fifteen-bytes";
+  const LabelExpression match = {.key = text, .op = LabelOperator::kNotIn, .values = {text, text}};
+  config.groups = {text};
+  config.labels = {{text, text}};
+  config.SetSpec({.others = {{.name = text, .amount = 2}},
+                  .required = {match},
+                  .preferred = {{.expression = match, .weight = 9}},
+                  .tolerations = {{text, true, text, TaintEffect::kPreferNoSchedule}},
+                  .alternatives = {{match}}});
+}
+
+TEST(VmConfigTest, ResizeAddsOnlyDefaultElements) {
+  VmConfig config;
+  FillAsOneTenant(config);
+  config.Reset();
+  const auto is_default = [&config]<class T>(std::vector<T>& elements) {
+    config.Resize(elements, 3);
+    return elements == std::vector<T>(3);
+  };
+  EXPECT_TRUE(is_default(config.labels));
+  EXPECT_TRUE(is_default(config.spec.others));
+  EXPECT_TRUE(is_default(config.spec.alternatives));
+  EXPECT_TRUE(is_default(config.spec.required));
+  EXPECT_TRUE(is_default(config.spec.preferred));
+  EXPECT_TRUE(is_default(config.spec.tolerations));
+  EXPECT_TRUE(is_default(config.groups));
+}
+
+TEST(VmConfigTest, ResizeKeepsTheElementsThatStay) {
+  VmConfig config;
+  config.groups = {"first", "second"};
+  config.Resize(config.groups, 1);
+  config.Resize(config.groups, 2);
+  EXPECT_EQ(config.groups, (std::vector<std::string>{"first", ""}));
+}
+
+// Each string must return to its own place, or a long value would meet a short one's capacity.
+TEST(VmConfigTest, RefillingClearedElementsAllocatesNothing) {
+  const std::vector<LabelExpression> matches = {
+      {.key = "zone", .values = {std::string(100, 'a')}},
+      {.key = std::string(50, 'k'), .values = {"b", std::string(200, 'c'), "d"}}};
+  VmConfig config;
+  const auto request = [&] {
+    config.Resize(config.spec.required, matches.size());
+    for (size_t i = 0; i < matches.size(); ++i) {
+      config.spec.required[i].key = matches[i].key;
+      config.Assign(config.spec.required[i].values, matches[i].values);
+    }
+    EXPECT_TRUE(config.spec.required == matches);
+    config.Reset();
+    config.Assign(config.spec.required, matches);
+    config.Reset();
+  };
+  request();
+  request();
+  EXPECT_ALLOCATIONS(0, for (int i = 0; i < 100; ++i) request());
+}
+
 TEST(VmConfigTest, SteadyTrafficAllocatesNothing) {
   std::vector<memory::Pooled<VmConfig>> held(100);
   const auto wave = [&] {
