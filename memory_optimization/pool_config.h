@@ -15,6 +15,9 @@ enum class OnExhausted : uint8_t {
   kWait,  // waits up to `wait_at_most` for one to come back, then returns nothing
   kGrow,  // builds more and keeps them, until TrimIdle(): the pool follows its load
   kHeap,  // builds more and destroys what comes back too many: never above `max_size` idle
+  // kFail if `max_size` is set or the pool is sealed. Otherwise kGrow, and the first growth is
+  // logged.
+  kDefault,
 };
 
 // What the destructor of a pool does when objects are still out under plain guards (those in the
@@ -25,13 +28,29 @@ enum class OnLeak : uint8_t {
   kAdopt,   // their memory, and the pool's entry in the registry, last until they have come back
 };
 
+// A number of objects that converts to and from size_t, and knows whether it was set.
+class PoolSize {
+ public:
+  constexpr PoolSize() = default;
+  // NOLINTNEXTLINE(google-explicit-constructor): stands for a size_t
+  constexpr PoolSize(size_t objects) : objects_(objects), is_set_(true) {}
+  // NOLINTNEXTLINE(google-explicit-constructor): stands for a size_t
+  constexpr operator size_t() const { return objects_; }
+
+  constexpr bool is_set() const { return is_set_; }
+
+ private:
+  size_t objects_ = 1024;
+  bool is_set_ = false;
+};
+
 struct PoolConfig {
   size_t min_size = 0;     // objects built by Warm() and spared by TrimIdle()
-  size_t max_size = 1024;  // objects; at least 1 and at least min_size
+  PoolSize max_size = {};  // 1,024 unless set; at least 1 and at least min_size
   // Of idle objects, without what they own on the heap (that is the reset policy's business); what
   // comes back above it is destroyed and counted as dropped.
   size_t max_retained_bytes = std::numeric_limits<size_t>::max();
-  OnExhausted on_exhausted = OnExhausted::kFail;
+  OnExhausted on_exhausted = OnExhausted::kDefault;
   std::chrono::nanoseconds wait_at_most = std::chrono::milliseconds(100);  // kWait
   OnLeak on_leak = OnLeak::kAbort;
   // Every call takes the mutex and notes its call site, so that leaks and misuse are reported with

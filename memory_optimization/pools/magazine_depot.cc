@@ -76,6 +76,12 @@ void MagazineDepot::PutIntoDepot(void* item) {
   Discard(item);
 }
 
+void MagazineDepot::WarnOfGrowth(CallSite site) const {
+  LOG(WARNING) << "pool \"" << options_.name << "\" grows beyond " << options_.max_items
+               << " objects at " << site.file_name() << ":" << site.line()
+               << "; set max_size to limit it, or on_exhausted to kGrow if this is expected";
+}
+
 void MagazineDepot::RefuseBuild() {
   AbandonBuild();
   const auto lock = Lock();
@@ -216,11 +222,15 @@ std::unique_lock<std::mutex> MagazineDepot::Lock() const {
   return std::unique_lock(mutex_);
 }
 
+bool MagazineDepot::MayExceedMaxItems() const {
+  if (options_.on_exhausted == OnExhausted::kDefault) return !seal_.is_set();
+  return options_.on_exhausted == OnExhausted::kGrow || options_.on_exhausted == OnExhausted::kHeap;
+}
+
 MagazineDepot::Grant MagazineDepot::TryGrant(Magazine* own, CallSite site) {
   if (void* item = TakeIdle(own); item != nullptr) return {.item = item};
   const bool is_full = items_ >= options_.max_items;
-  const bool may_build = !is_full || options_.on_exhausted == OnExhausted::kGrow ||
-                         options_.on_exhausted == OnExhausted::kHeap;
+  const bool may_build = !is_full || MayExceedMaxItems();
   const size_t most = DepotRoom() + 1;  // one of them leaves at once
   if (!may_build || seal_.is_set()) {
     StealUnlessAllInUse(own, most);
@@ -229,8 +239,8 @@ MagazineDepot::Grant MagazineDepot::TryGrant(Magazine* own, CallSite site) {
   }
   if (!idle_.empty()) return {.item = TakeIdle(own)};
   if (!may_build) return {};
-  const Grant grant = GrantBuild(site);
-  if (is_full) ++grown_;
+  Grant grant = GrantBuild(site);
+  if (is_full && ++grown_ == 1) grant.must_warn = options_.on_exhausted == OnExhausted::kDefault;
   return grant;
 }
 

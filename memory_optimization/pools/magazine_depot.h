@@ -37,10 +37,10 @@ struct MagazineDepotOptions {
   static constexpr size_t kUnbounded =
       std::numeric_limits<size_t>::max() / 2;  // sums stay in range
 
-  std::string_view name = {};     // for messages; not owned
-  size_t max_items = kUnbounded;  // items that may exist at once
-  OnExhausted on_exhausted = OnExhausted::kFail;
-  std::chrono::nanoseconds wait_at_most = {};  // OnExhausted::kWait
+  std::string_view name = {};                     // for messages; not owned
+  size_t max_items = kUnbounded;                  // items that may exist at once
+  OnExhausted on_exhausted = OnExhausted::kFail;  // kDefault: grows unless sealed
+  std::chrono::nanoseconds wait_at_most = {};     // OnExhausted::kWait
   size_t max_idle = kUnbounded;  // idle items kept, magazines included; at least half is used
   size_t magazine_items = internal::Magazine::kCapacity;  // per thread; 0: every call locks
   void (*dispose)(void* item,
@@ -59,6 +59,7 @@ class MagazineDepot {
   struct Grant {
     void* item = nullptr;
     bool may_build = false;
+    bool must_warn = false;  // the first build beyond `max_items` under OnExhausted::kDefault
 
     bool is_empty() const { return item == nullptr && !may_build; }
   };
@@ -100,6 +101,8 @@ class MagazineDepot {
       PutIntoDepot(item);
   }
 
+  // For Grant::must_warn. Not part of the grant, because a log sink may use the pool.
+  void WarnOfGrowth(CallSite site) const;
   // Returns leave to build that was not used; counts as a refusal.
   void RefuseBuild();
   // The same after the item's constructor or its memory failed; counts as nothing.
@@ -145,6 +148,7 @@ class MagazineDepot {
   bool DisposeAbove(size_t extra_idle);
   std::unique_lock<std::mutex> Lock() const;
   // Below: mutex_ is held; `own` is the calling thread's magazine, settled, or null.
+  bool MayExceedMaxItems() const;
   Grant TryGrant(Magazine* own, CallSite site);
   Grant Wait(std::unique_lock<std::mutex>& lock, CallSite site);
   // `returning`: the item on its way in, if any; must not be there already.

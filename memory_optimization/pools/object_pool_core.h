@@ -69,7 +69,7 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
   Taken AcquireFromDepot(Site site) {
     const MagazineDepot::Grant grant = depot_.TakeFromDepot(site);
     if (grant.is_empty()) return {};
-    T* object = grant.may_build ? BuildGranted() : static_cast<T*>(grant.item);
+    T* object = grant.may_build ? BuildGranted(grant, site) : static_cast<T*>(grant.item);
     if (is_recorded_) RecordOf(object)->NoteLive(site);
     return {.object = object, .magazine = depot_.FindOwnMagazine()};
   }
@@ -223,19 +223,25 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
     // Outside checked builds the fast path records nothing: without magazines there is none.
     const bool fast = kCheckedPools || !is_recorded_;
     return {.name = name_,
-            .max_items = std::min(MagazineDepotOptions::kUnbounded, config_.max_size),
-            .on_exhausted = config_.on_exhausted,
+            .max_items = std::min<size_t>(MagazineDepotOptions::kUnbounded, config_.max_size),
+            .on_exhausted = ChooseOnExhausted(),
             .wait_at_most = config_.wait_at_most,
             .max_idle = MaxIdle(),
             .magazine_items = fast ? Magazine::kCapacity : 0,
             .dispose = &Dispose,
             .context = this};
   }
+  OnExhausted ChooseOnExhausted() const {
+    const bool is_bounded =
+        config_.on_exhausted == OnExhausted::kDefault && config_.max_size.is_set();
+    return is_bounded ? OnExhausted::kFail : config_.on_exhausted;
+  }
   size_t MaxIdle() const {
     const size_t by_bytes =
         std::min(MagazineDepotOptions::kUnbounded, config_.max_retained_bytes / ObjectBytes());
-    if (config_.on_exhausted == OnExhausted::kGrow) return by_bytes;
-    if (config_.on_exhausted == OnExhausted::kHeap) return std::min(by_bytes, config_.max_size);
+    const OnExhausted at_limit = ChooseOnExhausted();
+    if (at_limit == OnExhausted::kGrow || at_limit == OnExhausted::kDefault) return by_bytes;
+    if (at_limit == OnExhausted::kHeap) return std::min<size_t>(by_bytes, config_.max_size);
     // What cannot exceed max_size is not bounded twice: magazines may hold all of it.
     return by_bytes < config_.max_size ? by_bytes : MagazineDepotOptions::kUnbounded;
   }
@@ -243,13 +249,14 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
     return is_recorded_ ? kRecordedOffset + 2 * sizeof(T) : kOffset + sizeof(T);
   }
 
-  T* BuildGranted() {
+  T* BuildGranted(const MagazineDepot::Grant& grant, Site site) {
     struct Leave {
       ~Leave() {
         if (depot != nullptr) depot->AbandonBuild();
       }
       MagazineDepot* depot;
     } leave{&depot_};
+    if (grant.must_warn) depot_.WarnOfGrowth(site);
     T* object = Build();
     leave.depot = nullptr;
     return object;
