@@ -1,6 +1,5 @@
 // "Nothing is allocated here", enforced: where a hot path must not go to the heap, an allocation
-// ends the process and names its call site. Needs the allocation hook (allocation_hook.cc); without
-// it nothing is noticed.
+// ends the process and names its call site. Needs the allocation hook (allocation_hook.cc).
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_ALLOCATION_DENIAL_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_ALLOCATION_DENIAL_H_
 
@@ -21,9 +20,10 @@ class DenyAllocations final : private internal::AllocationGuardBase {
     kReport,  // lets it happen; see denied() and FirstCallSite()
   };
 
-  // The characters of `name` must outlive the scope.
-  explicit DenyAllocations(std::string_view name, OnAllocation on_allocation = OnAllocation::kAbort)
-      : name_(name), on_allocation_(on_allocation) {}
+  // The characters of `name` must outlive the scope. Aborts if the hook is not linked, except under
+  // a sanitizer, which rules the hook out: nothing is denied there.
+  explicit DenyAllocations(std::string_view name,
+                           OnAllocation on_allocation = OnAllocation::kAbort);
 
   // Allocations that happened although they should not have.
   uint64_t denied() const { return denied_; }

@@ -7,8 +7,14 @@
 #include <cstdlib>
 #include <iterator>
 
+#include "memory_optimization/allocation_switch.h"
 #include "memory_optimization/tracker/allocation_stack.h"
 #include "memory_optimization/tracker/allocation_symbols.h"
+
+// Every sanitizer's runtime defines it. No macro would do, because a sanitized program may link a
+// library that was built without the sanitizer.
+// NOLINTNEXTLINE(bugprone-reserved-identifier)
+extern "C" [[gnu::weak]] void __sanitizer_set_report_path(const char* path);
 
 namespace blixard::memory {
 namespace {
@@ -40,6 +46,18 @@ void Write(std::string_view text) {
 }
 
 }  // namespace
+
+DenyAllocations::DenyAllocations(std::string_view name, OnAllocation on_allocation)
+    : name_(name), on_allocation_(on_allocation) {
+  if (AllocationHookLinked() || &__sanitizer_set_report_path != nullptr) return;
+  Write("cannot deny allocations in \"");
+  Write(name);
+  Write(
+      "\": the allocation hook is not linked. With Bazel, set the program's malloc to "
+      "@blixard//memory_optimization:allocation_hook. With CMake, link blixard::allocation_hook, "
+      "and with pkg-config blixard_allocation_hook\n");
+  std::abort();
+}
 
 bool DenyAllocations::Admit(const internal::AllocationRequest& request) {
   uintptr_t frames[kMaxFrames];
