@@ -15,8 +15,7 @@ enum class OnExhausted : uint8_t {
   kWait,  // waits up to `wait_at_most` for one to come back, then returns nothing
   kGrow,  // builds more and keeps them, until TrimIdle(): the pool follows its load
   kHeap,  // builds more and destroys what comes back too many: never above `max_size` idle
-  // kFail if `max_size` is set or the pool is sealed. Otherwise kGrow, and the first growth is
-  // logged.
+  // kFail if `max_size` is set or the pool is sealed. Otherwise kGrow, and logs that once.
   kDefault,
 };
 
@@ -32,9 +31,7 @@ enum class OnLeak : uint8_t {
 class PoolSize {
  public:
   constexpr PoolSize() = default;
-  // NOLINTNEXTLINE(google-explicit-constructor): stands for a size_t
   constexpr PoolSize(size_t objects) : objects_(objects), is_set_(true) {}
-  // NOLINTNEXTLINE(google-explicit-constructor): stands for a size_t
   constexpr operator size_t() const { return objects_; }
 
   constexpr bool is_set() const { return is_set_; }

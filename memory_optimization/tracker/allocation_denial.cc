@@ -13,7 +13,6 @@
 
 // Every sanitizer's runtime defines it. No macro would do, because a sanitized program may link a
 // library that was built without the sanitizer.
-// NOLINTNEXTLINE(bugprone-reserved-identifier)
 extern "C" [[gnu::weak]] void __sanitizer_set_report_path(const char* path);
 
 namespace blixard::memory {
