@@ -21,8 +21,9 @@ std::function<void()> during_barrier;
 
 }  // namespace
 
-// No other thread runs meanwhile, so there is nothing to order.
-bool MachineAtomics::BarrierOnEveryThread() {
+// The linker's --wrap calls this instead of MachineAtomics::BarrierOnEveryThread. No other thread
+// runs meanwhile, so there is nothing to order.
+extern "C" bool __wrap__ZN7blixard6memory14MachineAtomics20BarrierOnEveryThreadEv() {
   ++barriers;
   if (during_barrier) during_barrier();
   return true;
