@@ -183,9 +183,10 @@ TEST(IdleObjectTest, AMovableTypeCanOptOutOfPoisoning) {
 }
 
 TEST(IdleObjectDeathTest, AnExemptTypeKeepsItsCallSite) {
+  using Pool = ObjectPool<WithStringPool, KeepContent>;
   EXPECT_DEATH(
       {
-        ObjectPool<WithStringPool, KeepContent> pool("leaky", {.record_call_sites = true});
+        Pool pool("leaky", {.record_call_sites = true});
         static_cast<void>(pool.Acquire().Detach());
       },
       "1 acquired at .*nesting_test.cc");

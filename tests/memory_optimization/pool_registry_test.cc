@@ -54,7 +54,7 @@ TEST(PoolRegistryTest, TrimIdleLeavesEveryPoolItsMinimum) {
 TEST(PoolRegistryDeathTest, SealHoldsForPoolsOfNowAndOfLater) {
   EXPECT_DEATH(
       {
-        ObjectPool<int, KeepContent> early("early");
+        ObjectPool<std::string> early("early");
         PoolRegistry::Global().Seal();
         (void)early.Acquire();
       },
@@ -62,7 +62,7 @@ TEST(PoolRegistryDeathTest, SealHoldsForPoolsOfNowAndOfLater) {
   EXPECT_DEATH(
       {
         PoolRegistry::Global().Seal();
-        ObjectPool<int, KeepContent> late("late");
+        ObjectPool<std::string> late("late");
         (void)late.Acquire();
       },
       "pool \"late\" is sealed and would grow");
