@@ -99,7 +99,7 @@ TEST_F(RecordsTest, MoveInFlightKeepsItsTargetDespiteACordon) {
   restored_.SetCordoned(b_, true);
   const PlacedVm again = restored_.Restore(RecordOf(scheduler_, vm)).value();
   EXPECT_EQ(restored_.fleet().ComputeUsage(b_).used, Size(12, 48));
-  EXPECT_EQ(restored_.ConfirmMove({.vm = again.slot, .to = {.node = b_}}).value().node(), b_);
+  EXPECT_EQ(restored_.ConfirmMove(restored_.FindMove(again).value()).value().node(), b_);
   EXPECT_EQ(restored_.fleet().ComputeUsage(a_).used, Resources{});
 }
 
