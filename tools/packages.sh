@@ -80,6 +80,7 @@ LIST
   [ "${1:-all}" != test ] || cat <<'LIST'
 fence-agents             -                           tests of blixard-fence
 git                      program:git                 tests of tools/qualify
+zstd                     program:zstd                the archives of tests/stored_data
 LIST
   [ "${1:-all}" != chaos ] || cat <<'LIST'
 iproute2                 program:ip                  the network of tools/chaos
