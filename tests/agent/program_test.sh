@@ -58,7 +58,7 @@ expect 1 'no host permits tenant "red"' "$ctl" vm create foreign --tenant red --
 await '"observed":"VM_STATE_RUNNING"' json vm get web
 await 'cannot share a GPU' "$ctl" vm get shared
 expect 0 "small; only for default" "$ctl" node get n1
-expect 0 "" "$ctl" vm update web --vcpu 2
+expect 0 "" "$ctl" vm set web --vcpu 2
 await 'cannot change the vCPUs' "$ctl" vm get web
 expect 0 "" "$ctl" vm stop web
 await '"observed":"VM_STATE_STOPPED"' json vm get web
@@ -127,7 +127,7 @@ expect 1 'lacks a prepare program' "$ctl" vm create plain --vcpu 1 --memory-gib 
 head -c 16385 /dev/zero >large
 expect 2 "larger than 16 KiB" "$ctl" vm create large --vcpu 1 --memory-gib 1 --template made --user-data large
 expect 0 "" "$ctl" vm adopt old --node n1 --vcpu 1 --memory-gib 1 --stopped
-expect 0 "" "$ctl" vm set-template old small
+expect 0 "" "$ctl" vm set old --template small
 expect 0 "is running" "$ctl" vm start old --await
 expect 0 "" "$ctl" vm delete old --await
 
@@ -156,7 +156,7 @@ expect 0 "is running" "$ctl" vm restart first --await
 expect 0 "" "$ctl" vm delete h{1..9} wordy first --yes --await
 
 # Registering again changes only the hardware.
-expect 0 "" "$ctl" node update n1 --label rack=r7 --taint owner=db
+expect 0 "" "$ctl" node set n1 --label rack=r7 --taint owner=db
 expect 0 "" "$ctl" node cordon n1
 kill $!
 wait $! || { echo "FAILED: SIGTERM gave exit code $?"; exit 1; }
