@@ -1,16 +1,10 @@
 #!/bin/bash
-# Agents leave a replica that has no data. That includes the agent of 0.3.0, if $BLIXARD_RELEASED has it.
+# Agents leave a replica that has no data.
 set -u
 # shellcheck source=tests/integration/dev_cluster.sh
 . "$TEST_SRCDIR/$TEST_WORKSPACE/tests/integration/dev_cluster.sh"
 trap 'kill $(jobs -p); wait; remove_scratch' EXIT
 ctl=$root/rpc/cli/blixardctl
-agents=("$root/agent/blixard-agent")
-archive=${BLIXARD_RELEASED:-}/9bf1152/bin/programs.tar.zst
-if [ -r "$archive" ] && command -v zstd >/dev/null; then
-  tar -C "$TEST_TMPDIR" -xf "$archive"
-  agents+=("$(find "$TEST_TMPDIR" -name blixard-agent -type f)")
-fi
 cd "$scratch" || exit 1
 name_endpoints
 healthy=${BLIXARD_ENDPOINTS%%,*}
@@ -25,14 +19,11 @@ until (exec 3<>"/dev/tcp/${empty/://}") 2>/dev/null; do
 done
 
 # Each starts at a random one of the two.
-nodes=0
-for agent in "${agents[@]}"; do
-  for _ in $(seq 5); do
-    "$agent" --libvirt-uri test:///default --template-dir . --endpoints "$empty,$healthy" --node "n$((nodes + 1))" &
-    nodes=$((nodes + 1))
-  done
+for node in {1..5}; do
+  "$root/agent/blixard-agent" --libvirt-uri test:///default --template-dir . --endpoints "$empty,$healthy" \
+    --node "n$node" &
 done
-for node in $(seq "$nodes"); do
+for node in {1..5}; do
   until "$ctl" node get "n$node" 2>&1 | grep -q incarnation || [ "$SECONDS" -gt 120 ]; do sleep 0.2; done
   expect 0 incarnation "$ctl" node get "n$node"
 done

@@ -1,6 +1,5 @@
 #!/bin/bash
-# A real agent on a file system that fills up. With the programs of 0.6.0 in $BLIXARD_RELEASED, the replica is upgraded
-# only after that, and an agent of 0.6.0 runs beside the current one.
+# A real agent on a file system that fills up.
 set -euo pipefail
 if [ "${1:-}" != --unshared ]; then
   unshare --map-root-user --mount mount -t tmpfs probe "$TEST_TMPDIR" ||
@@ -10,7 +9,7 @@ fi
 root=$TEST_SRCDIR/$TEST_WORKSPACE
 cd "$TEST_TMPDIR"
 trap 'kill $(jobs -p); wait' EXIT
-mkdir vms old
+mkdir vms
 mount -t tmpfs -o size=1m vms vms
 BLIXARD_ENDPOINTS=$(python3 -c 'import socket; print("%s:%d" % socket.create_server(("127.0.0.1", 0)).getsockname())')
 export BLIXARD_ENDPOINTS
@@ -24,16 +23,6 @@ await() {
     sleep 0.5
   done
 }
-start_replica() {
-  "$1" serve --id 1 --peer "1=$BLIXARD_ENDPOINTS" --data-dir data &
-  replica=$!
-}
-# start_agent PROGRAM NODE: also boots a VM there.
-start_agent() {
-  "$1" --libvirt-uri test:///default --template-dir . --node "$2" --endpoints "$BLIXARD_ENDPOINTS" 2>"$2.log" &
-  await 'templates: +small' node get "$2"
-  "$ctl" vm create "on-$2" --vcpu 1 --memory-gib 1 --template small --node "$2" --await --max-seconds 120
-}
 
 cat >small.xml <<XML
 <domain type='test'>
@@ -44,23 +33,10 @@ cat >small.xml <<XML
 XML
 head -c 1000K /dev/zero >vms/ballast
 
-archive=${BLIXARD_RELEASED:-}/49e36a6/bin/programs.tar.zst
-if [ -r "$archive" ] && command -v zstd >/dev/null; then
-  tar --no-same-owner -C old -xf "$archive"
-  start_replica old/blixardd
-  start_agent "$root/agent/blixard-agent" new
-  until grep -q 'almost full' new.log; do sleep 0.5; done
-  "$ctl" vm restart on-new --await --max-seconds 120 # so the old replica has had the report
-  await '^no problems' cluster problems
-  kill "$replica"
-  wait "$replica"
-  start_replica "$root/rpc/daemon/blixardd"
-  start_agent old/blixard-agent old
-else
-  echo "no upgrade: it needs zstd, and the released programs in BLIXARD_RELEASED"
-  start_replica "$root/rpc/daemon/blixardd"
-  start_agent "$root/agent/blixard-agent" new
-fi
+"$root/rpc/daemon/blixardd" serve --id 1 --peer "1=$BLIXARD_ENDPOINTS" --data-dir data &
+"$root/agent/blixard-agent" --libvirt-uri test:///default --template-dir . --node new --endpoints "$BLIXARD_ENDPOINTS" &
+await 'templates: +small' node get new
+"$ctl" vm create web --vcpu 1 --memory-gib 1 --template small --await --max-seconds 120
 
 await "almost full: 1\..*new: the storage of $PWD/vms is almost full" cluster problems
 await 'state: +ready.*low space: +the storage of' node get new

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The procedures of docs/ownership.md, with the shipped programs: an upgrade from 0.3.0, a restore of its backup, a
-# rehearsal, and a second cluster with two hosts of one name. 0.3.0 comes from $BLIXARD_RELEASED.
+# The procedures of docs/ownership.md, with the shipped programs: a restore of a backup of 0.3.0, which has no owner ID,
+# a rehearsal, and a second cluster with two hosts of one name.
 set -u
 if ! command -v qemu-img >/dev/null || ! command -v genisoimage >/dev/null; then
   echo "skipped: needs qemu-utils and genisoimage"
@@ -10,7 +10,6 @@ fi
 . "$TEST_SRCDIR/$TEST_WORKSPACE/tests/integration/dev_cluster.sh"
 trap 'kill $(jobs -p); wait; remove_scratch' EXIT
 ctl=$root/rpc/cli/blixardctl
-archive=${BLIXARD_RELEASED:-}/9bf1152/bin/programs.tar.zst
 cd "$scratch" || exit 1
 
 export VM_DIR=$scratch/vms
@@ -41,9 +40,9 @@ eventually() {
   exit 1
 }
 
-# start_host INSTANCE: of libvirt's test driver, whose domains last as long as the agent.
+# start_host INSTANCE [NODE]: of libvirt's test driver, whose domains last as long as the agent.
 start_host() {
-  "$root/agent/blixard-agent" --libvirt-uri "test:///default?socket=/$1" --template-dir . --node a \
+  "$root/agent/blixard-agent" --libvirt-uri "test:///default?socket=/$1" --template-dir . --node "${2:-a}" \
     --endpoints "$BLIXARD_ENDPOINTS" &
   agent=$!
 }
@@ -54,13 +53,13 @@ stop() {
 }
 
 serve() {
-  "${1:-$root/rpc/daemon/blixardd}" serve --id 1 --peer "1=$BLIXARD_ENDPOINTS" --data-dir data 2>>replica.log &
+  "$root/rpc/daemon/blixardd" serve --id 1 --peer "1=$BLIXARD_ENDPOINTS" --data-dir data 2>>replica.log &
   replica=$!
 }
 
 restore() {
-  stop "$replica"
-  rm -r data
+  [ -z "${replica:-}" ] || stop "$replica"
+  rm -rf data
   expect 0 "restored" "$ctl" backup restore "$@" --to data --peer "1=$BLIXARD_ENDPOINTS"
   serve
 }
@@ -72,20 +71,42 @@ create_first_vms() {
   expect 0 "is running" "$ctl" vm create db "${vm[@]}" "${await[@]}"
 }
 
+# The backup has many nodes with agents. Only fenced-to comes back, which runs VM 7 from the template small.
+restore_old_backup() {
+  restore "$root/tests/stored_data/releases/0.3.0/clusters/snapshot.backup"
+  eventually awaiting-report node list
+  local dead
+  mapfile -t dead < <("$ctl" node list | awk '/awaiting-report/ && $2 != "fenced-to" { print $2 }')
+  expect 0 "" "$ctl" node fence "${dead[@]}" --force --yes --no-wait
+}
+
 regain_disks_after_restoring_an_old_backup() {
-  expect 0 "saved" "$ctl" backup save old.backup
-  stop "$replica"
-  serve
+  local file owner
+  for file in xml prepare release; do cp "t.$file" "small.$file"; done
+  qemu-img create -q -f qcow2 vms/7.qcow2 1M
+  restore_old_backup
+  expect 0 "" "$ctl" cluster settings --restart-backoff-seconds 1
+  start_host old fenced-to
   eventually '"owner_id"' cluster owner --output json
-  expect 0 "is running" "$ctl" vm restart db "${await[@]}"
-  local owner
-  owner=$(cat vms/1.owner)
+  # The host begins without domains, so the restart policy starts the guest.
+  eventually "started" events --vm fenced-vm
+  owner=$(cat vms/7.owner)
   expect 0 "owner ID $owner" "$ctl" cluster owner
-  restore old.backup
+
+  restore_old_backup
   eventually "blixardctl cluster owner --inherit $owner" cluster problems
   eventually "inherited" cluster owner --inherit "$owner"
-  eventually "no problems" cluster problems
-  expect 0 "is running" "$ctl" vm restart db "${await[@]}"
+  # The backup has problems of its own, so only these two must end.
+  local end=$((SECONDS + 60))
+  while "$ctl" cluster problems 2>&1 | grep -E -- '--inherit|not reported since' >problems && ((SECONDS < end)); do
+    sleep 0.2
+  done
+  expect 1 "" grep . problems
+  expect 0 "is running" "$ctl" vm restart fenced-vm "${await[@]}"
+
+  stop "$agent"
+  stop "$replica"
+  rm -r data small.* vms/7[.-]*
 }
 
 adopt_a_stopped_guest() {
@@ -161,15 +182,9 @@ rebind() {
 
 port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
 export BLIXARD_ENDPOINTS=127.0.0.1:$port
-if [ -r "$archive" ] && tar -C "$TEST_TMPDIR" -xf "$archive"; then
-  serve "$(find "$TEST_TMPDIR" -name blixardd -type f)"
-  create_first_vms
-  regain_disks_after_restoring_an_old_backup
-else
-  echo "skipped the upgrade: needs zstd, and the released programs in BLIXARD_RELEASED"
-  serve
-  create_first_vms
-fi
+regain_disks_after_restoring_an_old_backup
+serve
+create_first_vms
 adopt_a_stopped_guest
 rehearse
 if [ -s /etc/machine-id ]; then restore_after_replacing_the_host; fi
