@@ -8,7 +8,8 @@ cd "$TEST_TMPDIR/checkout"
 cp "$source"/tools/{qualify,steps.sh} tools
 echo 'ensure_packages() { :; }' >tools/packages.sh
 echo old >tools/linter/base.txt
-for check in tools/{bench,build,chaos,demo,lint,simulate,simulate_operations,test} tests/tools/lint_test.py ../bin/bazel; do
+for check in tools/{bench,build,chaos,check_upgrade,demo,lint,simulate,simulate_operations,test} \
+  tests/tools/lint_test.py ../bin/bazel; do
   cat >"$check" <<'SCRIPT'
 #!/usr/bin/env bash
 echo "${0##*/} $*" >>"$RAN"
@@ -62,7 +63,7 @@ expect "$ran" 'test --gcc'
 INTERRUPT='test --guards=mutants' qualify 130
 expect "$ran" 'test --guards=build,*,test --guards=mutants'
 FAIL='test --gcc' qualify 1
-expect "$ran" 'test --guards=mutants,*,test --gcc,test --gcc --guards,*,lint --all'
+expect "$ran" 'test --guards=mutants,*,test --gcc,test --gcc --guards,*,check_upgrade ,*,lint --all'
 expect "$output" '*Failed: gcc*passed, 1 failed'
 expect "$(cat tools/linter/base.txt)" "$(git rev-parse HEAD)"
 qualify 0
