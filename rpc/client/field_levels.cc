@@ -78,9 +78,4 @@ uint32_t ComputeKeptFields(const google::protobuf::Descriptor& request) {
   return kept;
 }
 
-void ClearNewerFields(uint32_t level, google::protobuf::Message& message) {
-  for (const auto* const field : ListNewerFields(*message.GetDescriptor(), level))
-    message.GetReflection()->ClearField(&message, field);
-}
-
 }  // namespace blixard::rpc

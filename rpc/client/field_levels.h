@@ -53,9 +53,6 @@ uint32_t LevelOfRequest(const Request& request) {
 // stands for the field number n of the replaced message.
 uint32_t ComputeKeptFields(const google::protobuf::Descriptor& request);
 
-// Clears the top-level fields that were added after `level`.
-void ClearNewerFields(uint32_t level, google::protobuf::Message& message);
-
 }  // namespace blixard::rpc
 
 #endif  // BLIXARD_RPC_CLIENT_FIELD_LEVELS_H_
