@@ -64,6 +64,17 @@ class OwnershipTest(ApplyCase):
         self.ctl("node import -", "dropped label", stdin=f"name,vcpu,memory_gib,labels\nd,1,1,{OWNER}=app\n")
         self.assertEqual([node.manifest for node in self.client.list_nodes()], ["site", "site", "", ""])
 
+    def test_label_of_a_new_object_counts_whatever_else_its_request_sets(self) -> None:
+        v1, labels = blixard.v1, {OWNER: "app"}
+        for name, ratios in ("c", {}), ("d", {"vcpu": 2000, "memory": 1000, "disk": 1000}):
+            node = v1.RegisterNodeRequest(name=name, capacity=SMALL, traits={"labels": labels, "overcommit": ratios})
+            self.call(self.addresses[0], "Placement/RegisterNode", node, v1.RegisterNodeResponse)
+            self.assertEqual(self.client.get_node(name=name).manifest, "app")
+        for name, fields in ("plain", {}), ("ranked", {"options": {"priority": 1}}):
+            vms = v1.SubmitVmsRequest(vms=[{"name": name, "resources": SMALL, "labels": labels}], **fields)
+            self.call(self.addresses[0], "Operations/SubmitVms", vms, v1.OperationResponse)
+        self.assertEqual(self.owners(), {"plain": "app", "ranked": "app"})
+
     def test_clones_made_with_the_python_client_are_not_pruned(self) -> None:
         text = manifest(vm("v", labels={"x": "y"}), name="site", nodes=NODES)
         self.apply(text)
@@ -121,6 +132,12 @@ class OwnershipTest(ApplyCase):
         self.assertRaisesRegex(blixard.errors.RpcError, "read-only", self.client.patch_vm, name="v",
                                remove_all_labels=True, labels={OWNER: "other"})
         self.assertRaisesRegex(blixard.errors.RpcError, "read-only", self.client.patch_node, name="a",
+                               replace_traits={"labels": {OWNER: "other"}})
+        self.assertRaisesRegex(blixard.errors.RpcError, "read-only", self.client.patch_vm, name="v",
+                               if_version=self.client.get_vm(name="v").version, remove_all_labels=True,
+                               labels={OWNER: "other"})
+        self.assertRaisesRegex(blixard.errors.RpcError, "read-only", self.client.patch_node, name="a",
+                               if_version=self.client.get_node(name="a").version, disk_unknown=True,
                                replace_traits={"labels": {OWNER: "other"}})
         self.assertEqual(self.owners(), {"v": "app"})
         self.client.patch_vm(name="v", manifest="other")

@@ -78,8 +78,6 @@ class ReleaseTest(StoredClusterTest):
 
     def create_node_and_vm(self) -> int:
         """Returns the VM's ID."""
-        # Taints need feature level 1, which a cluster of level 0 reaches a moment after its start.
-        eventually(lambda: self.call_until_answered(v1.GetFeatureLevelRequest()).feature_level >= 1)
         node = v1.RegisterNodeRequest(name=NEW, capacity=SIZE, traits={"taints": [{"key": NEW}]})
         self.assertGreater(self.write(node).node_id, self.highest("node_id"))
         vm = v1.CreateVmRequest(name=NEW, tenant=NEW, node=NEW, resources=SIZE, needs={"tolerations": [{"key": NEW}]})
