@@ -53,9 +53,10 @@ struct ResetOrClear {
     } else if constexpr (internal::IsClearableContainer<T>) {
       object.clear();
     } else {
-      static_assert(internal::IsClearableContainer<T>,
-                    "this pool would hand out its last user's data: give T a public Reset(), which "
-                    "may be empty, or use ObjectPool<T, KeepContent>");
+      static_assert(
+          internal::IsClearableContainer<T>,
+          "this pool would hand out its last user's data: give T, or a struct that "
+          "wraps it, a public Reset(), which may be empty, or use ObjectPool<T, KeepContent>");
     }
   }
 };
@@ -90,8 +91,8 @@ class ObjectPool final {
         key_(core_->key()) {
     static_assert(
         !std::same_as<Policy, ResetOrClear> || internal::HasReset<T> || internal::HasClear<T>,
-        "the default policy cannot restore what the factory built: give T a public Reset(), which "
-        "may be empty, or use ObjectPool<T, KeepContent> (or ClearKeepingCapacity<>)");
+        "the default policy cannot restore what the factory built: give T, or a struct that wraps "
+        "it, a public Reset(), which may be empty, or use ObjectPool<T, KeepContent>");
   }
   ~ObjectPool() { core_->Unref(); }
   ObjectPool(const ObjectPool&) = delete;

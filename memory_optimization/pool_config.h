@@ -15,7 +15,8 @@ enum class OnExhausted : uint8_t {
   kWait,  // waits up to `wait_at_most` for one to come back, then returns nothing
   kGrow,  // builds more and keeps them, until TrimIdle(): the pool follows its load
   kHeap,  // builds more and destroys what comes back too many: never above `max_size` idle
-  // kFail if `max_size` is set or the pool is sealed. Otherwise kGrow, and logs that once.
+  // kFail if `max_size` is set, or the pool is sealed and has never grown. Otherwise kGrow, and
+  // logs that once.
   kDefault,
 };
 
@@ -31,14 +32,16 @@ enum class OnLeak : uint8_t {
 class PoolSize {
  public:
   constexpr PoolSize() = default;
-  constexpr PoolSize(size_t objects) : objects_(objects), is_set_(true) {}
-  constexpr operator size_t() const { return objects_; }
+  constexpr PoolSize(size_t objects) : objects_(objects) {}
+  constexpr operator size_t() const { return is_set() ? objects_ : kDefault; }
 
-  constexpr bool is_set() const { return is_set_; }
+  constexpr bool is_set() const { return objects_ != kUnset; }
 
  private:
-  size_t objects_ = 1024;
-  bool is_set_ = false;
+  static constexpr size_t kDefault = 1024;
+  static constexpr size_t kUnset = std::numeric_limits<size_t>::max() - 1024;  // no real size
+
+  size_t objects_ = kUnset;  // one word, so that it passes through `...` like a size_t
 };
 
 struct PoolConfig {

@@ -19,6 +19,11 @@ template <size_t kMaxRetainedBytes = kVectorRetainedBytes>
 struct ClearKeepingCapacity {
   template <class Container>
   static void Reset(Container& container) {
+    static_assert(
+        requires { container.begin() != container.end(); },
+        "clear() would leave the last user's data, because T is not a container: wrap T in a "
+        "struct "
+        "with a Reset(), or use ObjectPool<T, KeepContent>");
     container.clear();
     if constexpr (requires { container.capacity(); }) {
       if (container.capacity() > kMaxRetainedBytes / sizeof(typename Container::value_type)) {

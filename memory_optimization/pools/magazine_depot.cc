@@ -223,7 +223,7 @@ std::unique_lock<std::mutex> MagazineDepot::Lock() const {
 }
 
 bool MagazineDepot::MayExceedMaxItems() const {
-  if (options_.on_exhausted == OnExhausted::kDefault) return !seal_.is_set();
+  if (options_.on_exhausted == OnExhausted::kDefault) return !seal_.is_set() || grown_ > 0;
   return options_.on_exhausted == OnExhausted::kGrow || options_.on_exhausted == OnExhausted::kHeap;
 }
 

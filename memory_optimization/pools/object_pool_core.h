@@ -216,7 +216,8 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
   static PoolConfig Checked(std::string_view name, const PoolConfig& config) {
     BLIXARD_CHECK_GE(config.max_size, 1u) << "object pool \"" << name << "\": max_size";
     BLIXARD_CHECK_LE(config.min_size, config.max_size)
-        << "object pool \"" << name << "\": min_size";
+        << "object pool \"" << name
+        << "\": min_size exceeds max_size, which is 1,024 unless you set it";
     return config;
   }
   MagazineDepotOptions DepotOptions() {

@@ -76,6 +76,15 @@ TEST_F(PoolGrowthTest, ASealedPoolRefusesAtTheDefaultSize) {
   EXPECT_EQ(CountAcquired(pool, 3000), 3000U);
 }
 
+TEST_F(PoolGrowthTest, APoolThatIsSealedAfterItsGrowthAbortsWithTheCause) {
+  Texts pool("grown");
+  EXPECT_EQ(CountAcquired(pool, 1500), 1500U);
+  pool.Seal();
+  std::vector<Pooled<std::string>> held(1500);
+  for (Pooled<std::string>& text : held) text = pool.Acquire();
+  EXPECT_DEATH(static_cast<void>(pool.Acquire()), "grown.*sealed");
+}
+
 TEST_F(PoolGrowthTest, AGrowingPoolKeepsItsLimitOfIdleBytes) {
   constexpr size_t kBytes = 2000 * sizeof(std::string);
   Texts pool("retaining", {.max_retained_bytes = kBytes});

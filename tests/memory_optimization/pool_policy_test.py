@@ -8,6 +8,7 @@ PROGRAM = """
 #include <sstream>
 #include <vector>
 #include "memory_optimization/object_pool.h"
+#include "memory_optimization/vector_pool.h"
 using namespace blixard::memory;
 using Bytes = std::vector<char>;
 struct Plain { bool is_admin; };
@@ -38,6 +39,9 @@ class PoolPolicyTest(unittest.TestCase):
 
     def test_a_container_from_a_factory_is_refused(self) -> None:
         self.assert_each_is_refused('ObjectPool<Bytes>("pool", {}, MakeBytes)')
+
+    def test_a_stream_is_not_cleared_like_a_container(self) -> None:
+        self.assert_each_is_refused('ObjectPool<std::ostringstream, ClearKeepingCapacity<>>("pool")')
 
     def test_both_cures_compile(self) -> None:
         result = compile_pools('ObjectPool<EmptyReset>("pool")', 'ObjectPool<Plain, KeepContent>("pool")',
