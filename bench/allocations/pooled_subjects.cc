@@ -63,6 +63,9 @@ class Leader {
   Leader() {
     planner_.BeginTerm({1});
     for (size_t i = 0; i < kNodes; ++i) Run(RequestOp::kRegisterNode, NodeName(i), kNodeCapacity);
+    // The first placement builds the planner's index and buffers, which store no VM.
+    Run(RequestOp::kCreateVm, names_.front(), kVmSize);
+    Run(RequestOp::kDeleteVm, names_.front(), {});
   }
 
   void CreateVms() {

@@ -109,7 +109,7 @@ void AddWaitingUpgrade(const std::vector<v1::ReplicaStatus>& replicas, v1::Clust
     const std::string& holders = replica.level_holders();
     health.add_troubles(
         fmt::format("writes and failover wait until the stored data is upgraded{}{}",
-                    holders.empty() ? "" : ", but ", holders));
+                    holders.empty() ? "" : "; ", holders));
   }
 }
 

@@ -40,7 +40,7 @@ void CommandContext::Fail(const absl::Status& status, const char* advice) {
   std::cerr << "blixardctl: " << EscapeText(status.message()) << "\n";
   if (IsLevelTooLow(status) && !endpoints.empty()) {
     const auto members = MembershipClient(endpoints, absl::Seconds(2), tls).List();
-    if (members.ok() && !members->level_holders().empty()) {
+    if (members.ok() && !absl::StrContains(status.message(), members->level_holders())) {
       std::cerr << EscapeText(members->level_holders()) << "\n";
     }
   }

@@ -60,7 +60,7 @@ grpc::Status UpgradeWaitsStatus(const raft::NodeStatus& leader, uint32_t state_l
   return WithReason(
       {grpc::StatusCode::RESOURCE_EXHAUSTED,
        absl::StrCat("writes and failover wait until the stored data is upgraded",
-                    holders.empty() ? "" : ", but ", holders, "; nothing was done, retry later")},
+                    holders.empty() ? "" : "; ", holders, "; nothing was done, retry later")},
       kLevelTooLowReason, absl::Seconds(1));
 }
 

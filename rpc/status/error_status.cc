@@ -51,9 +51,6 @@ grpc::Status ToGrpcStatus(const absl::Status& status) {
 }
 
 absl::Status FromGrpcStatus(const grpc::Status& status) {
-  // As version 0.1.0 responds to an unknown method.
-  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED && status.error_message().empty())
-    return absl::UnimplementedError("the replica does not support this method");
   return absl::Status(static_cast<absl::StatusCode>(status.error_code()), status.error_message());
 }
 
@@ -63,7 +60,7 @@ grpc::Status NotLeaderStatus(const v1::NotLeader& not_leader) {
           ? "this replica is not the leader and no leader is known; an election may be in progress"
           : absl::StrCat("this replica is not the leader; the leader is replica ",
                          not_leader.leader_id(), " at ", not_leader.leader_address());
-  // The only detail, as the released clients expect it.
+  // The only detail, as clients expect it.
   return WithDetail({grpc::StatusCode::FAILED_PRECONDITION, message}, kNotLeaderUrl, not_leader);
 }
 

@@ -29,6 +29,12 @@ class GateTest(StoredClusterTest):
                       and b"LEVEL_TOO_LOW" in dict(error.trailing_metadata())["grpc-status-details-bin"])
         return error.details() if is_refused else ""
 
+    def records_low_space(self) -> bool:
+        """An agent reports its status again when this turns true."""
+        node = next(key.split()[1].split("/")[0] for key in self.expected.objects if key.startswith("assignment "))
+        incarnation = self.call_until_answered(v1.GetNodeRequest(name=node)).node.status.incarnation
+        return self.call_until_answered(v1.ListAssignmentsRequest(node=node, incarnation=incarnation)).records_low_space
+
     def assert_waits(self, holder: str, step: str) -> None:
         self.assert_contents()
         for id in self.running():
@@ -71,10 +77,12 @@ class GateTest(StoredClusterTest):
         self.unpack("0.6.0", "log")
         self.start_replicas("--hold-level")
         self.assert_waits("sets --hold-level", "restart it without the flag")
+        self.assertFalse(self.records_low_space())
         index_before = self.await_agreement().state_index
         self.kill_replicas()
         self.start_replicas()
         self.assert_is_upgraded_without_a_client(index_before)
+        self.assertTrue(self.records_low_space())
 
     def test_new_cluster_has_every_feature_while_its_group_level_is_held(self) -> None:
         self.prepare(Expected("new", [1, 2, 3], {}))

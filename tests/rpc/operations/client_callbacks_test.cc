@@ -140,9 +140,9 @@ TEST_P(ClientCallbacksTest, WatchMayDestroyItsClient) {
 }
 
 TEST_P(ClientCallbacksTest, ClientsWithTheSameOptionsShareNoRequestId) {
-  ASSERT_TRUE(NewClient({.client_id = 7})->CreateVm(VmNamed("v")).ok());
+  ASSERT_TRUE(NewClient()->CreateVm(VmNamed("v")).ok());
   TextClient(NewClient()).Do<v1::DeleteVmRequest>("name: 'v'");
-  ASSERT_TRUE(NewClient({.client_id = 7})->CreateVm(VmNamed("v")).ok());
+  ASSERT_TRUE(NewClient()->CreateVm(VmNamed("v")).ok());
   EXPECT_EQ(NewClient()->ListVms({}).value().vms_size(), 1);
 }
 

@@ -110,35 +110,16 @@ TEST_F(RefusedAgentsTest, EmptyReplicaSendsAgentsAwayAndPausesDetection) {
   EXPECT_TRUE(GetsListed(v1::Problem::DETECTION_PAUSED, "all nodes",
                          absl::StrCat("replica ", empty + 1, " answers")));
 
-  // As the agents of 0.3.0, this client stays with a replica that calls itself busy.
-  ClientOptions options = As("node:b");
-  options.endpoints = {ports_[empty].address(), ports_[leader_].address()};
-  TextClient(options).Do<v1::HeartbeatRequest>(Join("b"));
-  EXPECT_TRUE(GetsListed(v1::Problem::UNHEARD_NODE, "b", ""));
-  servers_[empty].reset();
-  EXPECT_TRUE(Reaches("b", v1::NodeStatus::FENCED));
-}
-
-TEST_F(RefusedAgentsTest, ReplicaWithAnOutdatedTokenFileCausesNoFence) {
-  SetTokenRole("node:a");
-  StartFencing();
-  operator_->Do<v1::UpdateSettingsRequest>("settings { lease_seconds: 600 }");
-  const std::string heartbeat = Join("a");
-  const size_t outdated = follower();
-  servers_[outdated].reset();
-  options_.id = raft::ReplicaId{outdated + 1};
-  options_.listen = ports_[outdated].address();
-  options_.data_directory = absl::StrCat(directory_.path(), "/", outdated);
-  options_.tls.tokens += ".outdated";
-  SetTokenRole("");
-  servers_[outdated] = ReplicaServer::Start(options_, nullptr).value();
-
-  // As the agents of 0.3.0, this client stays with a replica that denies it.
   ClientOptions options = With(WithToken());
   options.endpoints = {ports_[outdated].address(), ports_[leader_].address()};
-  TextClient old(options);
-  EXPECT_EQ(old.Code<v1::HeartbeatRequest>(heartbeat), absl::StatusCode::kUnauthenticated);
-  EXPECT_TRUE(Eventually([&] { return old.Try<v1::HeartbeatRequest>(heartbeat).ok(); }));
+  EXPECT_EQ(TextClient(options).Code<v1::HeartbeatRequest>(heartbeat),
+            absl::StatusCode::kUnauthenticated);
+  // Each agent begins at a random replica, and leaves one that keeps denying it.
+  options.routing = Routing::kAnyReplica;
+  for (int i = 0; i < 6; ++i) {
+    TextClient agent(options);
+    EXPECT_TRUE(Eventually([&] { return agent.Try<v1::HeartbeatRequest>(heartbeat).ok(); }));
+  }
 
   TransferLeadership(outdated);
   senders_.emplace_back(std::chrono::milliseconds(200),

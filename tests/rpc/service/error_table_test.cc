@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "rpc/service/change_outcomes.h"
+#include "rpc/service/level_holders.h"
 #include "rpc/status/error_status.h"
 #include "scheduler/replicated/format/outcome.h"
 
@@ -50,11 +51,12 @@ TEST(ErrorTableTest, NamesEveryReasonWithItsStatus) {
     const auto bytes = scheduler::EncodeOutcome({.code = static_cast<OutcomeCode>(code)});
     v1::SetQuotaResponse response;
     const grpc::Status status = Answer({bytes.data(), bytes.size()}, request, &response);
-    if (!status.ok()) Add(status, given);
+    if (!FindReason(status).empty()) Add(status, given);
   }
   Add(ToGrpcStatus(absl::InvalidArgumentError("")), given);
   Add(ToGrpcStatus(absl::ResourceExhaustedError("")), given);
   Add(NotExecutedStatus(""), given);
+  Add(UpgradeWaitsStatus({}, 0), given);
   EXPECT_EQ(given.size(), 18u);
   EXPECT_EQ(ReadTable(), given);
 }

@@ -12,7 +12,7 @@ namespace blixard::scheduler::lifecycle {
 
 Result CheckDeletionLimit(const Editor& editor);
 // For a placed VM whose termination has been ordered, and for a preempted one. They do nothing
-// below level 5, or if no agent manages the VM.
+// if no agent manages the VM.
 void StartDeletion(Editor& editor, const PlacedVmRecord& guest);
 void StartDeletion(Editor& editor, const stored::Submission& preempted);
 // For a deleted VM whose disks are kept. Returns the operation.
