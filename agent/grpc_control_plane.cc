@@ -352,10 +352,9 @@ absl::Status GrpcControlPlane::Register(const Host& host) {
       added.mutable_pages()->Add(counts.begin(), counts.end());
     }
   }
-  const absl::Status level = calls_.AwaitFeatureLevel();  // an older cluster would drop fields
   const std::lock_guard lock(registration_mutex_);
   registration_ = request;
-  return level.ok() ? calls_.Ask(request).status() : level;
+  return calls_.Ask(request).status();
 }
 
 // Returns why the join has failed.

@@ -20,11 +20,12 @@
 namespace blixard::agent {
 namespace {
 
-// Accepts every call, and answers with an empty message unless the level matters.
+// Accepts every call, and answers all but ListAssignments with an empty message.
 class LeveledReplica final : public grpc::CallbackGenericService {
  public:
   std::atomic<uint32_t> level = rpc::kOldestClusterLevel - 1;
   std::atomic<int> registrations = 0;
+  std::atomic<int> other_calls = 0;  // outside the node API
 
  private:
   // Deletes itself.
@@ -47,11 +48,7 @@ class LeveledReplica final : public grpc::CallbackGenericService {
 
   std::string Answer(const std::string& method) {
     if (method.ends_with("/RegisterHost")) ++registrations;
-    if (method.ends_with("/GetFeatureLevel")) {
-      v1::GetFeatureLevelResponse response;
-      response.set_feature_level(level);
-      return response.SerializeAsString();
-    }
+    if (!method.starts_with("/blixard.v1.Nodes/")) ++other_calls;
     if (!method.ends_with("/ListAssignments")) return "";
     v1::ListAssignmentsResponse response;
     response.set_version(level);
@@ -88,12 +85,10 @@ class GrpcControlPlaneTest : public ::testing::Test {
   std::unique_ptr<grpc::Server> server_;
 };
 
-TEST_F(GrpcControlPlaneTest, RegistersOnlyOnceTheClusterKeepsEveryField) {
-  ExpectNamesLevel(GrpcControlPlane(*Connect(absl::Seconds(2)), {.name = "a"}).Register({}));
-  EXPECT_EQ(replica_.registrations, 0);
-  replica_.level = rpc::kOldestClusterLevel;
+TEST_F(GrpcControlPlaneTest, RegistersWithTheMethodsOfTheNodeRole) {
   EXPECT_TRUE(GrpcControlPlane(*Connect(absl::Minutes(1)), {.name = "a"}).Register({}).ok());
   EXPECT_EQ(replica_.registrations, 1);
+  EXPECT_EQ(replica_.other_calls, 0);
 }
 
 TEST_F(GrpcControlPlaneTest, StaysAliveInAnOlderClusterAndJoinsAgainAfterItsUpgrade) {
