@@ -40,9 +40,23 @@ void RawNode::Campaign() {
   if (role_ != Role::kLeader && MayCampaign()) StartElection();
 }
 
+bool RawNode::AwaitsFounders() const {
+  return awaits_all_founders_ && last_index() == LogIndex{0} && state_.IsVoter();
+}
+
+absl::Span<const ReplicaId> RawNode::awaited_founders() const {
+  if (leader_ != kNoReplica || !AwaitsFounders()) return {};
+  return awaited_founders_;
+}
+
 void RawNode::StartElection() {
   ++campaigns_;
-  if (state_.config.pre_vote) {
+  awaited_founders_.clear();
+  for (const auto& [voter, ballot] : ballots_) {
+    if (AwaitsFounders() && voter != id() && ballot != Ballot::kGranted)
+      awaited_founders_.push_back(voter);
+  }
+  if (state_.config.pre_vote || AwaitsFounders()) {
     BecomePreCandidate();
   } else {
     BecomeCandidate(Campaigning::kByTimeout);
@@ -164,8 +178,11 @@ void RawNode::CountBallot(ReplicaId from, Ballot ballot) {
     case VoteResult::kLost:
       return BecomeFollower(state_.term, kNoReplica);
     case VoteResult::kWon:
-      return role_ == Role::kPreCandidate ? BecomeCandidate(Campaigning::kByTimeout)
-                                          : BecomeLeader();
+      if (role_ == Role::kCandidate) return BecomeLeader();
+      // Only the pre-vote needs every voter, because two rivals would block a unanimous vote.
+      const auto grants = [](const VoterBallot& row) { return row.ballot == Ballot::kGranted; };
+      if (AwaitsFounders() && !std::ranges::all_of(ballots_, grants)) return;
+      return BecomeCandidate(Campaigning::kByTimeout);
   }
 }
 

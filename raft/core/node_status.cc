@@ -2,6 +2,8 @@
 
 #include <glog/logging.h>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "raft/core/replica_role.h"
 
 namespace blixard::raft {
@@ -48,6 +50,19 @@ absl::string_view PauseReasonName(PauseReason reason) {
       return "silent";
   }
   LOG(FATAL) << "pause reason " << static_cast<int>(reason);
+}
+
+// It must not advise fewer initial voters: after lost disks, those would found a second group.
+std::string DescribeAwaitedFounders(absl::Span<const ReplicaId> awaited) {
+  if (awaited.empty()) return "";
+  const auto append = [](std::string* text, ReplicaId id) {
+    absl::StrAppend(text, static_cast<uint64_t>(id));
+  };
+  return absl::StrCat("has an empty data directory and waits for the initial voters [",
+                      absl::StrJoin(awaited, ",", append),
+                      "]. If the cluster already exists, restart this replica with its original "
+                      "data directory. A new cluster elects its first leader once all initial "
+                      "voters run");
 }
 
 }  // namespace blixard::raft

@@ -4,9 +4,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "raft/core/configuration.h"
 #include "raft/core/feature_level.h"
 #include "raft/core/types.h"
@@ -81,12 +83,17 @@ struct NodeStatus {
   ReplicaId transferee = kNoReplica;  // on a leader: it is being given the leadership
   bool lost_data = false;             // see RawNode::LostData
   size_t uncommitted_bytes = 0;
-  uint64_t campaigns = 0;              // elections this replica started since it was made
-  std::vector<PeerStatus> peers;       // on a leader: the other members, ascending by id
-  FeatureLevel newest_level = {};      // that this replica supports
-  bool holds_level = false;            // see RawNodeConfig::holds_level
-  GroupIdentity origin = kNoIdentity;  // see RawNode::origin
+  uint64_t campaigns = 0;                        // elections this replica started since it was made
+  std::vector<PeerStatus> peers;                 // on a leader: the other members, ascending by id
+  FeatureLevel newest_level = {};                // that this replica supports
+  bool holds_level = false;                      // see RawNodeConfig::holds_level
+  GroupIdentity origin = kNoIdentity;            // see RawNode::origin
+  std::vector<ReplicaId> awaited_founders = {};  // see RawNode::awaited_founders
 };
+
+// The explanation for an operator: "has an empty data directory and waits for ...". Empty if
+// `awaited` is.
+std::string DescribeAwaitedFounders(absl::Span<const ReplicaId> awaited);
 
 }  // namespace blixard::raft
 

@@ -360,6 +360,7 @@ NodeStatus RawNode::GetStatus() const {
                     .newest_level = state_.config.newest_level,
                     .holds_level = state_.config.holds_level,
                     .origin = origin()};
+  status.awaited_founders.assign(awaited_founders().begin(), awaited_founders().end());
   if (!leadership_.has_value()) return status;
   status.transferee = leadership_->transferee();
   status.uncommitted_bytes = leadership_->uncommitted_bytes();

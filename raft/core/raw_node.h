@@ -49,6 +49,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "memory_optimization/buffer_pool.h"
 #include "memory_optimization/split_mix.h"
 #include "raft/core/configuration.h"
@@ -181,6 +182,13 @@ class RawNode {
   // of a group is exempt, so repeat the call while the stall lasts: the membership may change.
   void SetStalled(bool stalled);
 
+  // While this is set and the log is empty, an election needs the pre-vote of every voter, because
+  // an absent voter may hold the data of a group whose other voters have lost their disks.
+  void SetAwaitsAllFounders(bool awaits) { awaits_all_founders_ = awaits; }
+  // The voters that did not support the last such pre-vote, in ascending order. Empty unless this
+  // replica still waits for them. Valid until the next call that changes the node.
+  absl::Span<const ReplicaId> awaited_founders() const;
+
   // The transport lost messages to `peer` or its connection: probe before sending ahead again.
   // Nothing unless leader; unknown peers are ignored.
   void ReportUnreachable(ReplicaId peer);
@@ -291,6 +299,7 @@ class RawNode {
   bool HasUnappliedChange() const;
   bool MustYield() const;
   bool MayCampaign() const;
+  bool AwaitsFounders() const;
   void StartElection();
   void BecomeFollower(Term term, ReplicaId leader);
   void StepDownIfDue();
@@ -346,6 +355,8 @@ class RawNode {
   ReplicaId leader_ = kNoReplica;
   bool lost_data_ = false;
   bool stalled_ = false;
+  bool awaits_all_founders_ = false;
+  std::vector<ReplicaId> awaited_founders_;
   uint64_t campaigns_ = 0;
 
   memory::SplitMix random_;

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -105,6 +106,10 @@ class Replica : public MessageReceiver {
 
   // Who leads, as far as this replica knows; kNoReplica when it does not. Lock-free.
   virtual ReplicaId leader() const = 0;
+
+  // As NodeStatus::awaited_founders, without waiting for the protocol. Allocates unless it is
+  // empty.
+  virtual std::vector<ReplicaId> awaited_founders() const { return {}; }
 
   // As of now: asks the thread that runs the protocol, and so may wait for a disk write. Allocates.
   // From any thread, callbacks included; only in a callback from the protocol of another replica it

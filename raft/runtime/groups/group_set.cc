@@ -144,6 +144,9 @@ absl::StatusOr<std::shared_ptr<Replica>> GroupSet::Start(
     Settle(config.cluster, nullptr);
     return member.status();
   }
+  if (catalog_ != nullptr && record->state == GroupCatalog::State::kActive &&
+      !config.voters.empty())
+    RunningReplicaOf(**member).MarkCatalogedFounder();
   const auto group = std::make_shared<Group>(
       Group{runtime_, std::move(snapshot_files), *std::move(member), record->directory});
   Settle(config.cluster, group);

@@ -18,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "memory_optimization/object_pool.h"
+#include "raft/core/node_status.h"
 #include "raft/core/types.h"
 #include "raft/runtime/raft_proposal.h"
 #include "raft/runtime/read_listener.h"
@@ -246,9 +247,14 @@ absl::Status AwaitReadable(Replica& replica, absl::Duration limit) {
     return taken;
   }
   std::optional<absl::StatusOr<std::string>> end = answer.Await(limit);
-  if (end.has_value()) return end->status();
-  return absl::DeadlineExceededError(
-      absl::StrCat("this replica did not catch up within ", absl::FormatDuration(limit)));
+  if (!end.has_value()) {
+    return absl::DeadlineExceededError(
+        absl::StrCat("this replica did not catch up within ", absl::FormatDuration(limit)));
+  }
+  if (end->ok()) return absl::OkStatus();
+  const std::string founding = DescribeAwaitedFounders(replica.awaited_founders());
+  if (founding.empty()) return end->status();
+  return absl::UnavailableError("no leader confirmed the read: this replica " + founding);
 }
 
 absl::Status ChangeMembersAndWait(Replica& replica, const ConfigurationChange& change,

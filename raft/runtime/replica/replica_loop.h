@@ -104,6 +104,7 @@ class ReplicaLoop {
   // The loop tracks its own tasks here. The owner adds what only it knows.
   StallDetector& stalls() { return stalls_; }
   Succession& succession() { return succession_; }
+  void SetAwaitsAllFounders(bool awaits) { node_->SetAwaitsAllFounders(awaits); }
 
   // None of an earlier time is still open, so that these may be executed on the spot without
   // overtaking any.

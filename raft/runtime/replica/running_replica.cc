@@ -6,6 +6,7 @@
 #include <bit>
 #include <chrono>
 #include <random>
+#include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -236,7 +237,9 @@ absl::Status RunningReplica::Propose(memory::Pooled<RaftProposal>& proposal) {
 
 absl::Status RunningReplica::NotLeading() const {
   if (stopping_.load()) return absl::UnavailableError("this replica has stopped");
-  return absl::FailedPreconditionError("this replica is not the leader");
+  const std::string wait = DescribeAwaitedFounders(awaited_founders());
+  if (wait.empty()) return absl::FailedPreconditionError("this replica is not the leader");
+  return absl::FailedPreconditionError("this replica is not the leader: it " + wait);
 }
 
 absl::Status RunningReplica::Read(const ReadRequest& read) {
@@ -449,6 +452,7 @@ void RunningReplica::End() {
   Inbox::Batch rest;
   inbox_.Take(Clock::now(), {}, rest);
   loop_.EndAll();
+  PublishAwaitedFounders({});
   kept_log_.Close();
   ProposalBatch refused;
   refused.proposals.swap(rest.proposals);

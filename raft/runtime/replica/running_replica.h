@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "absl/types/span.h"
 #include "memory_optimization/buffer_pool.h"
 #include "memory_optimization/object_pool.h"
 #include "raft/core/message.h"
@@ -81,6 +82,7 @@ class RunningReplica final : public Replica {
   void ReportDropped() override;
   void ReportUnreachable(ReplicaId peer) override;
   ReplicaId leader() const override { return ReplicaId{leader_.load(std::memory_order_acquire)}; }
+  std::vector<ReplicaId> awaited_founders() const override;
   ReplicaStatus Status() override;
   LatencySnapshot Latencies(Stage stage) const override { return latencies_.Snapshot(stage); }
   void AskStatus(std::function<void(const ReplicaStatus&)> told) override;
@@ -90,6 +92,8 @@ class RunningReplica final : public Replica {
 
   // With a SharedRuntime, the replica calls nothing back until it gets a message or this call.
   void StartTicking();
+  // Marks an initial voter on a SharedRuntime whose catalog would have refused a lost log.
+  void MarkCatalogedFounder() { is_cataloged_founder_.store(true); }
   // Whether the apply lane occupies a thread.
   bool is_applying() { return apply_lane_.is_running(); }
   // Starts to hand over leadership, and returns at once.
@@ -145,6 +149,10 @@ class RunningReplica final : public Replica {
 
   void FinishShared();
 
+  // running_replica_founding.cc
+  bool AwaitsAllFounders();
+  void PublishAwaitedFounders(absl::Span<const ReplicaId> awaited);
+
   // replica_answers.cc; all but LatestStatus only for whoever runs the protocol.
   enum class Goes { kOn, kNoFurther };
   void AnswerStatus();
@@ -192,6 +200,7 @@ class RunningReplica final : public Replica {
   std::atomic<uint64_t> dropped_no_memory_{0};   // the same
   std::atomic<bool> found_disk_full_{false};     // by a write since the last tick
   std::atomic<bool> log_waits_{false};           // for space or a descriptor, as of the last write
+  std::atomic<bool> is_cataloged_founder_{false};
   std::atomic<bool> prepares_to_stop_{false};
   std::atomic<bool> is_ready_to_stop_{false};
   std::atomic<bool> stopping_{false};
@@ -202,6 +211,9 @@ class RunningReplica final : public Replica {
   std::vector<std::function<void(const ReplicaStatus&)>> status_askers_;  // each somebody waits for
   bool running_ = true;   // the protocol still answers
   ReplicaStatus status_;  // the latest answer; first that of the start
+
+  mutable std::mutex founders_mutex_;
+  std::vector<ReplicaId> awaited_founders_;  // only the protocol writes it, with founders_mutex_
 
   std::mutex stop_mutex_;  // one Stop at a time
 

@@ -93,6 +93,7 @@ void RunningReplica::RunRound(Inbox::Batch& batch, Runner runner) {
   const TickCounter::Passed passed = ticks_.CountUntil(Clock::now());
   const bool stops = prepares_to_stop_.load();
   if (stops) loop_.succession().PrepareToStop();
+  loop_.SetAwaitsAllFounders(AwaitsAllFounders());
   failure_ = loop_.Round(batch, passed.ticks, passed.missed);
   delays_applies_ = MayDelayApplies();
   while (failure_.ok() && Dispatch(batch, runner)) failure_ = loop_.Round(batch, 0);
@@ -105,6 +106,7 @@ void RunningReplica::Publish() {
     courier_->CancelSends();
   // Before the leader, without which no frame is received.
   if (courier_ != nullptr) courier_->set_is_blank(loop_.is_blank());
+  PublishAwaitedFounders(loop_.node().awaited_founders());
   leader_.store(static_cast<uint64_t>(loop_.node().leader()), std::memory_order_release);
   origin_.store(static_cast<uint64_t>(loop_.node().origin()), std::memory_order_relaxed);
 }

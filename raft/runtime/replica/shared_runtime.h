@@ -60,6 +60,8 @@ struct SharedRuntime {
   KeptLog::Budget kept_logs;
   const bool balances_leaders;
   LeaderCounts leader_counts;
+  std::atomic<bool> has_kept_data = false;  // see RunningReplica::AwaitsAllFounders
+  std::atomic<int> groups_awaiting_founders = 0;
   // How many more callbacks of each kind may wait for another group (ReplicaDuty::Wait).
   std::atomic<int> spare_protocol_threads = 0;
   std::atomic<int> spare_apply_threads;
