@@ -84,6 +84,7 @@ void ReplicaLoop::UpdateFitness() {
   const bool is_unfit = stalls_.stalled() || open_restores_ > 0;
   node_->SetStalled(is_unfit);
   succession_.set_stalled(is_unfit);
+  succession_.set_stuck(stalls_.is_stuck());
 }
 
 // What comes with the news that a disk failed, or after them, is answered like what came before.

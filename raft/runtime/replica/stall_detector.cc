@@ -1,7 +1,5 @@
 #include "raft/runtime/replica/stall_detector.h"
 
-#include <algorithm>
-
 #include "absl/strings/str_cat.h"
 
 namespace blixard::raft {
@@ -14,9 +12,7 @@ StallDetector::StallDetector(const Options& options)
 StallDetector::Oldest StallDetector::FindOldest() const {
   Oldest oldest;
   for (size_t kind = 0; kind < kKinds; ++kind) {
-    const Queue& queue = queues_[kind];
-    if (queue.begun_at.empty()) continue;
-    const uint64_t age = now_ - std::max(queue.begun_at.front(), queue.reset_at);
+    const uint64_t age = AgeOf(static_cast<Work>(kind));
     if (age > oldest.age_ticks) oldest = {.kind = kind, .age_ticks = age};
   }
   return oldest;

@@ -2,6 +2,7 @@
 #ifndef BLIXARD_RAFT_RUNTIME_REPLICA_STALL_DETECTOR_H_
 #define BLIXARD_RAFT_RUNTIME_REPLICA_STALL_DETECTOR_H_
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +17,8 @@ namespace blixard::raft {
 // Deterministic. Not thread-safe.
 class StallDetector {
  public:
+  static constexpr absl::Duration kStuckAfter = absl::Seconds(10);
+
   enum class Work : uint8_t { kWrite, kPlan, kApply, kDiskCheck };
   struct Options {
     absl::Duration timeout;  // may be infinite
@@ -33,6 +36,10 @@ class StallDetector {
   void ResetAge(Work work) { QueueOf(work).reset_at = now_; }
 
   bool stalled() const { return FindOldest().age_ticks > timeout_ticks_; }
+  // Whether a log write or an apply has been unfinished for kStuckAfter, whatever the timeout.
+  bool is_stuck() const {
+    return std::max(AgeOf(Work::kWrite), AgeOf(Work::kApply)) > stuck_ticks_;
+  }
   // For example "a log write has not finished for 12s". Empty unless stalled.
   std::string Describe() const;
 
@@ -48,10 +55,15 @@ class StallDetector {
   };
 
   Queue& QueueOf(Work work) { return queues_[static_cast<size_t>(work)]; }
+  uint64_t AgeOf(Work work) const {
+    const Queue& queue = queues_[static_cast<size_t>(work)];
+    return queue.begun_at.empty() ? 0 : now_ - std::max(queue.begun_at.front(), queue.reset_at);
+  }
   Oldest FindOldest() const;
 
   const absl::Duration tick_;
   const uint64_t timeout_ticks_;
+  const uint64_t stuck_ticks_ = kStuckAfter / tick_;
   uint64_t now_ = 0;
   std::array<Queue, kKinds> queues_;
 };

@@ -97,7 +97,8 @@ bool Succession::IsPollOverdue() const {
 void Succession::OnNote(const PeerNote& note) {
   if (note.kind == PeerNote::Kind::kFitnessQuery) {
     Fitness fitness = Describe();
-    fitness.is_current = !is_stalled_ && node_.applied_index() >= LogIndex{note.values[1]};
+    fitness.is_current =
+        !is_stalled_ && !is_stuck_ && node_.applied_index() >= LogIndex{note.values[1]};
     return SendPeerNote(node_, EncodeFitness(fitness, note), transport_);
   }
   if (note.kind != PeerNote::Kind::kFitness || !node_.configuration().HasVoter(note.peer)) return;
@@ -176,6 +177,7 @@ void Succession::Review() {
   if (!leads() || is_handing_over() || is_stopping_) return;
   // Space can be low for a moment, e.g. until a new snapshot has replaced an old one.
   if (reviews_without_space_ > 1) return Poll(TransferReason::kNoSpace);
+  if (is_stuck_) return Poll(TransferReason::kStuck);
   if (tie_breaker_) return Poll(TransferReason::kTieBreaker);
   if (options_.balances && IsBalanceDue()) return Poll(TransferReason::kBalance);
   if (has_written && write_ns_ >= kSlowWriteNs) Poll(TransferReason::kSlowDisk);
@@ -251,6 +253,7 @@ void Succession::Decide() {
 void Succession::LogTransfer(TransferReason reason) const {
   const char* fault = nullptr;
   if (reason == TransferReason::kSlowDisk) fault = "slow disk";
+  if (reason == TransferReason::kStuck) fault = "a log write or an apply does not finish";
   if (reason == TransferReason::kCannotCopy) fault = "cannot copy the state for a peer";
   if (reason == TransferReason::kNoSpace)
     fault = Describe().spare_bytes > 0 ? "cannot write the log" : "low disk space";

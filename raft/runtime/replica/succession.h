@@ -1,6 +1,6 @@
 // Transfers leadership when another voter should lead: because this replica has no disk space, has
-// a slow disk, cannot copy its state, is stopping or is a tie-breaker, on request, or to spread the
-// leaders of many groups over their processes.
+// a slow disk, is stuck, cannot copy its state, is stopping or is a tie-breaker, on request, or to
+// spread the leaders of many groups over their processes.
 //
 // A leader reviews its state once per election timeout. If it has a reason, it polls the voters for
 // their Fitness, and chooses when all have answered or it stops waiting for the rest.
@@ -65,6 +65,8 @@ class Succession {
   void set_lacks_space(bool lacks_space) { lacks_space_ = lacks_space; }
   // Also set while the state machine restores a snapshot.
   void set_stalled(bool is_stalled) { is_stalled_ = is_stalled; }
+  // A stuck leader transfers leadership, but only to a voter that has applied the log.
+  void set_stuck(bool is_stuck) { is_stuck_ = is_stuck; }
   // A peer waits for a snapshot that this leader's state machine cannot write.
   void OnCopyFailed();
 
@@ -116,6 +118,7 @@ class Succession {
   bool lacks_space_ = false;
   uint32_t reviews_without_space_ = 0;
   bool is_stalled_ = false;
+  bool is_stuck_ = false;
   bool is_stopping_ = false;
 
   uint64_t write_sum_ns_ = 0;  // since the last review

@@ -30,6 +30,8 @@ bool IsBetterLeader(TransferReason reason, const Fitness& leader, const Fitness&
     case TransferReason::kTieBreaker:
     case TransferReason::kCannotCopy:
       return is_ready;
+    case TransferReason::kStuck:
+      return voter.is_current && voter.spare_bytes > 0;  // at any priority, as below
     case TransferReason::kNoSpace:
       return voter.spare_bytes > 0;  // at any priority, since no election would end the outage
     case TransferReason::kStopping:

@@ -32,6 +32,7 @@ enum class TransferReason : uint8_t {
   kTieBreaker,
   kSlowDisk,
   kCannotCopy,
+  kStuck,
   kNoSpace,
   kStopping
 };
