@@ -214,6 +214,8 @@ bool RawNode::GrantsVote(const Message& request) const {
 void RawNode::HandleVoteRequest(const Message& request) {
   LearnCommit({.term = Term{request.context}, .index = request.commit});
   const bool granted = GrantsVote(request);
+  if (state_.config.priority == 0 && role_ != Role::kLeader && !state_.log.IsCoveredBy(request.log))
+    blocks_election_ = true;
   if (request.type == MessageType::kPreVote) {
     Message& reply = SendAfterPersist(MessageType::kPreVoteReply, request.from);
     reply.reject = !granted;

@@ -12,7 +12,7 @@ void RawNode::TickFollower() {
   const uint32_t timeout = state_.config.election_ticks;
   if (state_.ticks > timeout) RefuseForwardedReads(state_.ticks - timeout);
   if (++election_elapsed_ticks_ < election_timeout_ticks_ || HasPromised()) return;
-  if (state_.config.priority > 0 && MayCampaign()) return StartElection();
+  if ((state_.config.priority > 0 || blocks_election_) && MayCampaign()) return StartElection();
   // It cannot take over, but nor does it take the silent leader for one any more.
   BecomeFollower(state_.term, kNoReplica);
   ResetElectionTimer();
@@ -24,6 +24,7 @@ void RawNode::FollowLeaderOfTerm(ReplicaId leader) {
   CHECK(in_term_.leader == kNoReplica || in_term_.leader == leader)
       << "term " << state_.term << " has two leaders: " << in_term_.leader << " and " << leader;
   in_term_.leader = leader;
+  blocks_election_ = false;
   BecomeFollower(state_.term, leader);
 }
 

@@ -219,6 +219,9 @@ class RawNode {
   LogIndex last_index() const { return state_.log.last_index(); }
   LogIndex applied_index() const { return state_.applied; }
   const Configuration& configuration() const { return state_.configuration; }
+  // Only with priority 0: a candidate has lacked this replica's entries, and no other replica has
+  // led since. It then campaigns, and its owner should transfer the leadership once it has won.
+  bool blocks_election() const { return blocks_election_; }
   GroupIdentity identity() const { return state_.identity(); }  // of the group, once it is known
   // The identity, or until then the founding mark once that is final. Step rejects other origins.
   GroupIdentity origin() const { return state_.origin(); }
@@ -355,6 +358,7 @@ class RawNode {
   ReplicaId leader_ = kNoReplica;
   bool lost_data_ = false;
   bool stalled_ = false;
+  bool blocks_election_ = false;
   bool awaits_all_founders_ = false;
   std::vector<ReplicaId> awaited_founders_;
   uint64_t campaigns_ = 0;

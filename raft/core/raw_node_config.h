@@ -43,8 +43,8 @@ struct RawNodeConfig {
   // (etcd #20418).
   uint64_t incarnation = 0;
 
-  // Each step below kHighestPriority waits election_ticks / 2 longer before an election; 0 never
-  // campaigns by itself, but may be given the leadership.
+  // Each step below kHighestPriority waits election_ticks / 2 longer before an election; 0
+  // campaigns only after a candidate has lacked its entries, but may be given the leadership.
   uint32_t priority = kHighestPriority;
 
   // Limits by bytes count EntryBytes() of each entry, except max_entry_bytes and

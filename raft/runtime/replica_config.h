@@ -32,8 +32,8 @@ struct ReplicaConfig {
   absl::Duration tick = absl::Milliseconds(50);
   uint32_t election_ticks = 10;  // without a leader for this to twice this long: campaign
   uint32_t heartbeat_ticks = 1;
-  // See RawNodeConfig. A voter with 0 never campaigns, so the group has no leader while only that
-  // voter has the newest entry. For a small or remote third machine, set `tie_breaker` instead.
+  // See RawNodeConfig. A voter with 0 campaigns only if its log blocks an election, and then
+  // transfers leadership as a `tie_breaker` does.
   uint32_t priority = kHighestPriority;
   LeaseConfig lease = {};  // reads without a round trip; the same on all replicas
 

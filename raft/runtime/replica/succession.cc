@@ -64,7 +64,7 @@ Succession::Succession(const ReplicaConfig& config, RawNode& node, Transport& tr
       options_(std::move(options)),
       slow_disk_ticks_(config.slow_disk_timeout / config.tick),
       cooldown_ticks_(kCooldown / config.tick) {
-  if (config.tie_breaker)
+  if (config.tie_breaker || config.priority == 0)
     tie_breaker_.emplace(kFirstBackoffElections * config.election_ticks, cooldown_ticks_);
   answers_.reserve(node.configuration().voters.size());
   ever_answered_.reserve(answers_.capacity());
@@ -178,7 +178,9 @@ void Succession::Review() {
   // Space can be low for a moment, e.g. until a new snapshot has replaced an old one.
   if (reviews_without_space_ > 1) return Poll(TransferReason::kNoSpace);
   if (is_stuck_) return Poll(TransferReason::kStuck);
-  if (tie_breaker_) return Poll(TransferReason::kTieBreaker);
+  // With priority 0, it keeps a leadership that it was given.
+  if (tie_breaker_ && (node_.config().priority > 0 || node_.blocks_election()))
+    return Poll(TransferReason::kTieBreaker);
   if (options_.balances && IsBalanceDue()) return Poll(TransferReason::kBalance);
   if (has_written && write_ns_ >= kSlowWriteNs) Poll(TransferReason::kSlowDisk);
 }

@@ -112,7 +112,7 @@ class Succession {
   const Options options_;
   const uint64_t slow_disk_ticks_;
   const uint64_t cooldown_ticks_;
-  std::optional<VoterBackoff> tie_breaker_;  // set if this replica is one
+  std::optional<VoterBackoff> tie_breaker_;  // set if this replica is one, or has priority 0
   uint64_t now_ = 0;                         // in ticks, like the other times
 
   bool lacks_space_ = false;
