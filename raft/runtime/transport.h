@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -60,6 +61,11 @@ class Transport {
   virtual absl::Status CheckMemberAddress(const MemberAddress& /*member*/) const {
     return absl::OkStatus();
   }
+
+  // The other replicas whose addresses were configured, members or not. An empty or restored
+  // replica asks them which group they belong to, and skips that check if there are none. Called
+  // once, when the replica starts. A wrapper should forward this.
+  virtual std::vector<ReplicaId> ListConfiguredPeers() const { return {}; }
 
   // Any thread.
   virtual TransportCounters counters() const { return {}; }

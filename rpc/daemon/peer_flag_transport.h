@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "raft/core/configuration.h"
@@ -39,6 +40,9 @@ class PeerFlagTransport final : public raft::Transport {
     return transport_.snapshot_backlog(peer);
   }
   void SetMembers(const raft::Configuration& members) override;
+  std::vector<raft::ReplicaId> ListConfiguredPeers() const override {
+    return transport_.ListConfiguredPeers();
+  }
 
  private:
   void LogConflict(const raft::MemberAddress& stored, const std::string& flag) const;

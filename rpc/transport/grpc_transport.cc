@@ -149,6 +149,10 @@ void GrpcTransport::SetMembers(const raft::Configuration& members) {
   parts_->links.SetMembers(members);
 }
 
+std::vector<raft::ReplicaId> GrpcTransport::ListConfiguredPeers() const {
+  return parts_->links.ListConfiguredPeers();
+}
+
 absl::Status GrpcTransport::CheckMemberAddress(const raft::MemberAddress& member) const {
   return parts_->links.CheckMemberAddress(member);
 }

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -51,6 +52,7 @@ class GrpcTransport : public raft::Transport {
   void SendFrame(raft::ReplicaId to, absl::string_view frame) override;
   void Flush() override;
   void SetMembers(const raft::Configuration& members) override;
+  std::vector<raft::ReplicaId> ListConfiguredPeers() const override;
   absl::Status CheckMemberAddress(const raft::MemberAddress& member) const override;
   raft::TransportCounters counters() const override;
   std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const override;

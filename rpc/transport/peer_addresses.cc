@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "rpc/net/host_port.h"
@@ -105,7 +106,8 @@ std::map<raft::ReplicaId, PeerAddresses::Peer> PeerAddresses::Wanted() const {
   };
   for (const auto& [id, address] : learned_) add(id);
   for (raft::ReplicaId id : members_.Members()) add(id);
-  if (!members_.IsEmpty()) return wanted;
+  // A restored replica is the only member, and asks the configured ones whether they are rivals.
+  if (!members_.IsEmpty() && members_.Members() != std::vector{self_}) return wanted;
   for (const auto& [id, address] : given_) add(id);
   return wanted;
 }

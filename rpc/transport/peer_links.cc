@@ -76,6 +76,14 @@ void PeerLinks::SetMembers(const raft::Configuration& members) {
   poller_.Wake();
 }
 
+std::vector<raft::ReplicaId> PeerLinks::ListConfiguredPeers() const {
+  std::vector<raft::ReplicaId> peers;
+  for (const auto& [id, address] : options_.addresses) {
+    if (id != options_.self && !address.empty()) peers.push_back(id);
+  }
+  return peers;
+}
+
 void PeerLinks::Learn(raft::ReplicaId peer, absl::string_view address) {
   {
     const std::lock_guard lock(mutex_);

@@ -12,6 +12,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "raft/core/configuration.h"
@@ -57,6 +58,7 @@ class PeerLinks {
   void SendFrame(raft::ReplicaId to, absl::string_view frame);
   void Flush();
   void SetMembers(const raft::Configuration& members);
+  std::vector<raft::ReplicaId> ListConfiguredPeers() const;
   raft::TransportCounters counters() const;
   std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const;
 

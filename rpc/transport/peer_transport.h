@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -43,6 +44,9 @@ class PeerTransport : public raft::Transport {
   }
   void Flush() override { links_.Flush(); }
   void SetMembers(const raft::Configuration& members) override { links_.SetMembers(members); }
+  std::vector<raft::ReplicaId> ListConfiguredPeers() const override {
+    return links_.ListConfiguredPeers();
+  }
   absl::Status CheckMemberAddress(const raft::MemberAddress& member) const override {
     return CheckStoredAddress(member);
   }

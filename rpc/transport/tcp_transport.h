@@ -16,6 +16,7 @@
 #include <optional>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -84,6 +85,9 @@ class TcpTransport : public raft::Transport {
   }
   void Flush() override { links_.Flush(); }
   void SetMembers(const raft::Configuration& members) override { links_.SetMembers(members); }
+  std::vector<raft::ReplicaId> ListConfiguredPeers() const override {
+    return links_.ListConfiguredPeers();
+  }
   absl::Status CheckMemberAddress(const raft::MemberAddress& member) const override {
     return CheckStoredAddress(member);
   }

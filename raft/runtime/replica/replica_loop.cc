@@ -57,6 +57,7 @@ ReplicaLoop::ReplicaLoop(const ReplicaConfig& config, std::unique_ptr<RawNode> n
 absl::Status ReplicaLoop::Round(Inbox::Batch& batch, uint64_t ticks, uint64_t missed_ticks) {
   failure_.Update(Complete(batch));
   failure_.Update(CheckSnapshots(batch.snapshot_events));
+  failure_.Update(origins_.failure());
   if (!failure_.ok()) {
     Refuse(batch);
     return failure_;
@@ -136,7 +137,8 @@ ReplicaStatus ReplicaLoop::Status() const {
 
 void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
   for (uint64_t tick = 0; tick < ticks; ++tick) {
-    node_->Tick();
+    origins_.Tick();
+    if (!origins_.delays_election()) node_->Tick();
     forwarder_.Tick();
     reads_.Tick();
     stalls_.Tick();
@@ -164,6 +166,7 @@ void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
 }
 
 void ReplicaLoop::Step(Message& message) {
+  if (!origins_.Admits(message)) return;
   if (IsPeerNote(message)) return StepNote(message);
   if (StandsForData(message)) return StepSnapshot(message);
   if (message.type == MessageType::kSnapshot) {
@@ -211,7 +214,7 @@ void ReplicaLoop::Execute(ReplicaRequest& request) {
       node_->ForgetLeader();
       break;
     case ReplicaRequest::Kind::kCampaign:
-      node_->Campaign();
+      if (!origins_.delays_election()) node_->Campaign();
       break;
     case ReplicaRequest::Kind::kTakeSnapshot:
       if (snapshots_ == nullptr) {

@@ -23,6 +23,7 @@
 #include "raft/runtime/replica/log_bytes.h"
 #include "raft/runtime/replica/member_warnings.h"
 #include "raft/runtime/replica/membership_requests.h"
+#include "raft/runtime/replica/origin_check.h"
 #include "raft/runtime/replica/plan_task.h"
 #include "raft/runtime/replica/proposal_forwarder.h"
 #include "raft/runtime/replica/proposal_pipeline.h"
@@ -81,8 +82,9 @@ class ReplicaLoop {
   // that went by, and does everything that follows from them. Where leases are on, all ticks up to
   // the arrival of the batch must have been told, if only as `missed_ticks`, which time nothing out
   // (RawNode::ClockIsAt), or its reads may be answered by a lease that is over. An error means that
-  // the disk of the log or of the snapshots failed, or that a snapshot could not be restored. It is
-  // final: later calls refuse what they are given and return it again.
+  // the disk of the log or of the snapshots failed, that a snapshot could not be restored, or that
+  // this replica has a rival (OriginCheck). It is final: later calls refuse what they are given and
+  // return it again.
   absl::Status Round(Inbox::Batch& batch, uint64_t ticks, uint64_t missed_ticks = 0);
 
   // Submitted since the owner last moved them out.
@@ -94,6 +96,11 @@ class ReplicaLoop {
   // (RawNode::HandleSnapshot). On an empty disk, a founder finds that out when it hears a leader.
   bool is_blank() const {
     return node_->configuration().IsEmpty() && config_.max_new_voter_lag != kAnyLag;
+  }
+
+  // The owner may reject the messages of any other origin, unless this is kNoIdentity.
+  GroupIdentity required_origin() const {
+    return origins_.is_restored() ? kNoIdentity : node_->origin();
   }
 
   // With async_planning: the planner task to execute, or null. Inbox::Batch::planned returns it.
@@ -202,6 +209,7 @@ class ReplicaLoop {
   Succession succession_;
   RemovalDetector removal_{*node_, transport_};
   MemberWarnings warnings_{config_, *node_};
+  OriginCheck origins_{config_, *node_, transport_};
   const std::function<void()> publish_;
   SnapshotRetries snapshot_retries_{kMaxSnapshotBackoffElections * config_.election_ticks};
 

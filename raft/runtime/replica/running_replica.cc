@@ -154,7 +154,7 @@ RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& 
                                                    state_machine_.AsDurable(), &kept_log_)),
       loop_(config, std::move(node), MakeLoopParts(parts)),
       ticks_(config.id, absl::ToChronoNanoseconds(config.tick), Clock::now()),
-      origin_(static_cast<uint64_t>(loop_.node().origin())),
+      origin_(static_cast<uint64_t>(loop_.required_origin())),
       status_(CurrentStatus()),
       background_(parts.storage, parts.transport, PoolOf(&SharedRuntime::background), &kept_log_),
       storage_lane_(

@@ -108,7 +108,7 @@ void RunningReplica::Publish() {
   if (courier_ != nullptr) courier_->set_is_blank(loop_.is_blank());
   PublishAwaitedFounders(loop_.node().awaited_founders());
   leader_.store(static_cast<uint64_t>(loop_.node().leader()), std::memory_order_release);
-  origin_.store(static_cast<uint64_t>(loop_.node().origin()), std::memory_order_relaxed);
+  origin_.store(static_cast<uint64_t>(loop_.required_origin()), std::memory_order_relaxed);
 }
 
 // Executes what the loop submitted, or has it executed. True when `batch` holds completions.
