@@ -7,6 +7,8 @@
 #include <set>
 
 #include "absl/time/time.h"
+#include "raft/core/node_status.h"
+#include "raft/core/types.h"
 #include "rpc/cli/cluster/failure_tolerance.h"
 
 namespace blixard::rpc {
@@ -78,6 +80,20 @@ const v1::PeerProgress& FindProgress(const v1::ClusterMember& leader, double fol
     }
   }
   return v1::PeerProgress::default_instance();
+}
+
+// Returns whether a replica waits for the cluster's first election.
+bool AddAwaitedFounders(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
+  bool is_founding = false;
+  for (const v1::ReplicaStatus& replica : replicas) {
+    std::vector<raft::ReplicaId> awaited;
+    for (const uint64_t id : replica.awaited_founders()) awaited.push_back(raft::ReplicaId{id});
+    if (awaited.empty()) continue;
+    is_founding = true;
+    health.add_troubles(fmt::format("no leader: replica {} {}", replica.replica_id(),
+                                    raft::DescribeAwaitedFounders(awaited)));
+  }
+  return is_founding;
 }
 
 // Without a response, nothing is known about the leader.
@@ -254,7 +270,7 @@ v1::ClusterHealth HealthOf(const v1::ClusterStatus& status,
   }
   const v1::ClusterMember* const leader = FindLeader(status);
   if (leader == nullptr) {
-    AddMissingLeader(status, health);
+    if (!AddAwaitedFounders(replicas, health)) AddMissingLeader(status, health);
   } else {
     AddFollowers(*leader, status, replicas, health);
   }

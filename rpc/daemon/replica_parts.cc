@@ -80,12 +80,14 @@ void ReplicaServer::Parts::CreateServices(const std::string& listen) {
                          .audit_log = audit_log.get()});
   ObserveCertificates();
   const auto find_address = [this](raft::ReplicaId id) { return transport->AddressOf(id); };
-  forwarder.emplace(ForwarderOptions{.cluster = options.cluster,
-                                     .self = options.id,
-                                     .is_enabled = !options.no_forwarding,
-                                     .tls = options.tls.ToPeers(),
-                                     .leader = [&replica] { return replica.leader(); },
-                                     .find_address = find_address});
+  forwarder.emplace(
+      ForwarderOptions{.cluster = options.cluster,
+                       .self = options.id,
+                       .is_enabled = !options.no_forwarding,
+                       .tls = options.tls.ToPeers(),
+                       .leader = [&replica] { return replica.leader(); },
+                       .find_address = find_address,
+                       .awaited_founders = [&replica] { return replica.awaited_founders(); }});
   const auto find_leader = [this] { return forwarder->FindLeader(); };
   placement_service.emplace(replica, planner, *admission, *forwarder, WatchTimeout(raft_config));
   cluster_service.emplace(

@@ -1,8 +1,10 @@
 #include "rpc/monitoring/health.h"
 
 #include <cstdint>
+#include <string>
 
 #include "absl/strings/str_cat.h"
+#include "raft/core/node_status.h"
 #include "raft/core/types.h"
 
 namespace blixard::rpc {
@@ -10,7 +12,9 @@ namespace {
 
 absl::Status CanRead(const raft::ReplicaStatus& status, const absl::Status& read) {
   if (status.node.leader != raft::kNoReplica) return read;
-  return absl::UnavailableError("no leader is known");
+  const std::string wait = raft::DescribeAwaitedFounders(status.node.awaited_founders);
+  if (wait.empty()) return absl::UnavailableError("no leader is known");
+  return absl::UnavailableError("no leader is known: this replica " + wait);
 }
 
 absl::Status CanWrite(const raft::ReplicaStatus& status, const scheduler::StateSummary& state) {

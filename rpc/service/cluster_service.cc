@@ -67,6 +67,8 @@ void FillIn(const raft::NodeStatus& node, v1::ReplicaStatus* response) {
   response->set_commit_index(node.commit_index.value);
   response->set_snapshot_index(node.snapshot_index.value);
   response->set_lost_data(node.lost_data);
+  for (const raft::ReplicaId id : node.awaited_founders)
+    response->add_awaited_founders(static_cast<uint64_t>(id));
   response->set_group_identity(static_cast<uint64_t>(node.origin));
   response->set_raft_level(node.configuration.feature_level.raft);
   FillIn(node.configuration, response->mutable_members());

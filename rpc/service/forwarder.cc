@@ -63,7 +63,9 @@ bool Forwarder::ShouldForward(const CallContext& call) const {
 }
 
 grpc::Status Forwarder::RefusalStatus(const CallContext& call) const {
-  return MayForward(call) ? NoLeaderStatus() : NotLeaderStatus(FindLeader());
+  grpc::Status refusal = MayForward(call) ? NoLeaderStatus() : NotLeaderStatus(FindLeader());
+  if (!options_.awaited_founders) return refusal;
+  return WithAwaitedFounders(refusal, options_.awaited_founders());
 }
 
 v1::NotLeader Forwarder::FindLeader() const {

@@ -13,6 +13,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "raft/core/types.h"
@@ -34,7 +35,8 @@ struct ForwarderOptions {
   TlsFiles tls = {};  // of this replica toward its peers
   // Both are thread-safe. `leader` runs for every write and must not allocate.
   std::function<raft::ReplicaId()> leader;
-  std::function<std::string(raft::ReplicaId)> find_address;  // empty: unknown
+  std::function<std::string(raft::ReplicaId)> find_address;                  // empty: unknown
+  std::function<std::vector<raft::ReplicaId>()> awaited_founders = nullptr;  // as raft::Replica's
 };
 
 // A call takes at most one hop, which is never retried here. The hop uses TLS exactly if the client

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "raft/core/node_status.h"
 #include "rpc/client/handshake_probe.h"
 #include "rpc/service/access.h"
 #include "rpc/status/error_status.h"
@@ -34,6 +35,15 @@ bool IsOutcomeUnknown(const grpc::Status& status) {
 }  // namespace
 
 grpc::Status NoLeaderStatus() { return NotExecutedStatus(kNoLeaderMessage); }
+
+grpc::Status WithAwaitedFounders(const grpc::Status& refusal,
+                                 const std::vector<raft::ReplicaId>& awaited) {
+  if (awaited.empty()) return refusal;
+  return {refusal.error_code(),
+          absl::StrCat(refusal.error_message(), ". This replica ",
+                       raft::DescribeAwaitedFounders(awaited)),
+          refusal.error_details()};
+}
 
 bool IsHopRejected(const grpc::Status& status) { return FindReason(status) == kNotAReplicaReason; }
 

@@ -5,7 +5,9 @@
 #include <grpcpp/support/status.h>
 
 #include <chrono>
+#include <vector>
 
+#include "raft/core/types.h"
 #include "rpc/proto/cluster.pb.h"
 #include "rpc/server/call_context.h"
 
@@ -17,6 +19,10 @@ inline constexpr auto kHopSweepInterval = std::chrono::milliseconds(500);
 inline constexpr int kMaxSweepsAfterLeaderChange = 2;
 
 grpc::Status NoLeaderStatus();
+
+// Adds to the message which initial voters a new cluster waits for, if any.
+grpc::Status WithAwaitedFounders(const grpc::Status& refusal,
+                                 const std::vector<raft::ReplicaId>& awaited);
 
 // The leader rejected this replica's certificate, and never looked at the client's credentials.
 bool IsHopRejected(const grpc::Status& status);
