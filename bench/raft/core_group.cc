@@ -14,6 +14,7 @@ namespace blixard::bench {
 CoreGroup::CoreGroup(uint64_t voters) : members_(voters) {
   raft::RawNodeConfig config;
   config.cluster = raft::ClusterId{1};
+  config.incarnation = 1;
   for (uint64_t id = 1; id <= voters; ++id) configuration_.voters.push_back(raft::ReplicaId{id});
   raft::RestoredLog first;
   first.snapshot.configuration = configuration_;

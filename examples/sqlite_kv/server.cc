@@ -161,7 +161,8 @@ std::string Server::AddMember(absl::string_view arguments) {
   const raft::ReplicaId id{value};
   const raft::NodeStatus node = replica().Status().node;
   for (const raft::PeerStatus& peer : node.peers) {
-    // ChangeMembersAndWait returns OK for any voter, even one that counts in no quorum.
+    // The refusal of ChangeMembersAndWait has the same code as that of a follower, which is
+    // retried.
     if (peer.id == id && peer.lost_data) {
       return "error: that member has lost its data; add one with a new ID, and remove this one";
     }

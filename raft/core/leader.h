@@ -127,6 +127,7 @@ class Leader {
 
   // leader_changes.cc
   absl::Status CheckMayChange() const;
+  absl::Status CheckVotersHaveData(const ConfigurationChange& change) const;
   absl::Status CheckNewVoters(const ConfigurationChange& change) const;
   absl::Status CheckNewVoter(ReplicaId id) const;
   EntryId AppendChange(const ConfigurationChange& change, memory::Buffer payload);

@@ -12,6 +12,16 @@
 namespace blixard::raft {
 namespace {
 
+absl::Status LostDataError(ReplicaId id) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("cannot promote replica ", static_cast<uint64_t>(id),
+                   ": it lost acknowledged log entries; remove it and add it with an empty "
+                   "directory under a new ID"));
+}
+
+}  // namespace
+namespace {
+
 // By what makes this life of this replica unlike all others.
 GroupIdentity DrawIdentity(const RawNodeConfig& config) {
   memory::SplitMix random(config.incarnation ^ config.OwnSeed());
@@ -39,6 +49,16 @@ absl::Status Leader::CheckMayChange() const {
   return absl::OkStatus();
 }
 
+// A voter that has lost its data counts in no quorum, so "already a voter" would hide that.
+absl::Status Leader::CheckVotersHaveData(const ConfigurationChange& change) const {
+  for (const MemberChange& one : change.changes) {
+    if (one.type != MemberChangeType::kAddVoter || !state_.configuration.HasVoter(one.id)) continue;
+    if (const Member* const member = FindMember(one.id); member != nullptr && HasLostData(*member))
+      return LostDataError(one.id);
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Leader::CheckNewVoters(const ConfigurationChange& change) const {
   for (const MemberChange& one : change.changes) {
     if (one.type != MemberChangeType::kAddVoter || state_.configuration.HasVoter(one.id)) continue;
@@ -57,12 +77,7 @@ absl::Status Leader::CheckNewVoter(ReplicaId id) const {
         absl::StrCat("cannot promote ", name, ": it is not a member; add it as a learner first"));
   }
   const Progress& progress = member->progress;
-  if (progress.lost_data()) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("cannot promote ", name,
-                     ": it lost acknowledged log entries; remove it and add it with an empty "
-                     "directory under a new ID"));
-  }
+  if (progress.lost_data()) return LostDataError(id);
   if (max_lag == kAnyLag) return absl::OkStatus();
   const LogIndex last = state_.log.last_index();
   const uint64_t lag = last - progress.match();
@@ -86,6 +101,7 @@ absl::StatusOr<EntryId> Leader::ProposeChange(const ConfigurationChange& change)
   if (absl::Status may = CheckMayChange(); !may.ok()) return may;
   const absl::StatusOr<Configuration> after = Apply(state_.configuration, change);
   if (!after.ok()) return after.status();
+  if (absl::Status intact = CheckVotersHaveData(change); !intact.ok()) return intact;
   if (absl::Status effect = CheckChangesSomething(state_.configuration, change); !effect.ok()) {
     return effect;
   }

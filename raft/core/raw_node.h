@@ -121,11 +121,11 @@ class RawNode {
   size_t UncommittedBytesLeft() const;
 
   // Appends a change of membership. It takes effect where and when its entry is applied.
-  // Errors: kFailedPrecondition unless leader, and for a new voter beyond max_new_voter_lag;
-  // kUnavailable (later it may pass) while another change is not confirmed, before the leader's own
-  // empty entry is committed (raft-dev 2015, "bug in single-server membership changes") and during
-  // a leadership transfer; what Apply and CheckChangesSomething say of it and the present
-  // configuration.
+  // Errors: kFailedPrecondition unless leader, for a new voter beyond max_new_voter_lag, and for
+  // any added voter that has lost data; kUnavailable (later it may pass) while another change is
+  // not confirmed, before the leader's own empty entry is committed (raft-dev 2015, "bug in
+  // single-server membership changes") and during a leadership transfer; what Apply and
+  // CheckChangesSomething say of it and the present configuration.
   absl::StatusOr<EntryId> ProposeConfigurationChange(const ConfigurationChange& change);
 
   // The owner applies `entry`, of type kConfiguration: every such entry of ReadyApply::committed,

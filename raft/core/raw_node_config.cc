@@ -12,6 +12,10 @@ absl::Status ValidateIdentity(const RawNodeConfig& config) {
     return absl::InvalidArgumentError("cluster: want > 0, got 0");
   }
   if (config.id == kNoReplica) return absl::InvalidArgumentError("id: want > 0, got 0");
+  if (config.incarnation == 0) {
+    return absl::InvalidArgumentError(
+        "incarnation: want > 0, got 0; pass a new number at every start, e.g. a random one");
+  }
   if (config.priority > kHighestPriority) {
     return absl::InvalidArgumentError(
         absl::StrCat("priority: want 0 to ", kHighestPriority, ", got ", config.priority));

@@ -38,9 +38,9 @@ struct RawNodeConfig {
   uint32_t heartbeat_ticks = 1;
   uint64_t seed = 0;  // of the election timeouts; mixed with `id`, so it may be the same everywhere
 
-  // Must differ between two lives of a replica (a boot counter, a random number): tokens of reads
-  // are made from it, and an answer to one life must not be taken for an answer to the next
-  // (etcd #20418).
+  // Required. Must differ between two lives of a replica (a boot counter, a random number): tokens
+  // of reads are made from it, and an answer to one life must not be taken for an answer to the
+  // next (etcd #20418).
   uint64_t incarnation = 0;
 
   // Each step below kHighestPriority waits election_ticks / 2 longer before an election; 0

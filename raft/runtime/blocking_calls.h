@@ -43,8 +43,9 @@ absl::Status AwaitReadable(Replica& replica, absl::Duration limit = absl::Infini
 // It skips the parts that are in force already, so the call can be repeated after any error.
 // As always, kAddLearner demotes a voter.
 //
-// kFailedPrecondition if this replica does not lead (any more), or a new voter is no learner or has
-// lost data. kDeadlineExceeded after `limit`; the change may still take effect.
+// kFailedPrecondition if this replica does not lead (any more), a new voter is no learner, or a new
+// or present voter of the change has lost data. kDeadlineExceeded after `limit`; the change may
+// still take effect.
 absl::Status ChangeMembersAndWait(Replica& replica, const ConfigurationChange& change,
                                   absl::Duration limit = absl::Minutes(1));
 

@@ -32,6 +32,7 @@ ForeignReplica::ForeignReplica(const Options& options, Mail& mail, SafetyChecks&
     : node_(RawNode::Create({.cluster = options.cluster,
                              .id = options.id,
                              .seed = options.seed,
+                             .incarnation = 1,
                              .newest_level = {.raft = 1},
                              .uses_founding_mark = true},
                             DrawForeignLog(options))

@@ -196,10 +196,10 @@ absl::Status RepeatRequest(
 bool AwaitsLearners(const NodeStatus& leader, const ConfigurationChange& change) {
   bool promotes = false;
   for (const MemberChange& one : change.changes) {
-    if (one.type != MemberChangeType::kAddVoter || leader.configuration.HasVoter(one.id)) continue;
+    if (one.type != MemberChangeType::kAddVoter || one.id == leader.id) continue;
     const auto peer = std::ranges::find(leader.peers, one.id, &PeerStatus::id);
     if (peer == leader.peers.end() || peer->lost_data) return false;
-    promotes = true;
+    promotes |= !leader.configuration.HasVoter(one.id);
   }
   return promotes;
 }

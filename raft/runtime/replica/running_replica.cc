@@ -25,12 +25,13 @@ using Clock = std::chrono::steady_clock;
 constexpr size_t kMaxQueuedRequests = 64;
 
 RawNodeConfig CoreConfig(const ReplicaConfig& config, const StateMachine& state_machine) {
+  std::random_device random;
   return {.cluster = config.cluster,
           .id = config.id,
           .election_ticks = config.election_ticks,
           .heartbeat_ticks = config.heartbeat_ticks,
           .seed = config.seed,
-          .incarnation = std::random_device()() + (uint64_t{std::random_device()()} << 32),
+          .incarnation = std::uniform_int_distribution<uint64_t>(1)(random),
           .priority = ElectionPriorityOf(config),
           .max_entry_bytes = config.max_batch_bytes,
           .max_append_bytes = config.max_append_bytes,

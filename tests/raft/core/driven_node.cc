@@ -15,6 +15,7 @@ RawNodeConfig ConfigOfOne() {
   config.cluster = ClusterId{1};
   config.id = ReplicaId{1};
   config.seed = 1;
+  config.incarnation = 1;
   return config;
 }
 

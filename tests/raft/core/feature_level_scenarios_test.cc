@@ -21,6 +21,7 @@ constexpr ReplicaId kThree{3};
 
 RawNodeConfig ConfigOf(const FeatureLevel& newest) {
   RawNodeConfig config;
+  config.incarnation = 1;
   config.cluster = ClusterId{1};
   config.seed = 1;
   config.max_new_voter_lag = 10;

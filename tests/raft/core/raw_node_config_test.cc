@@ -28,6 +28,8 @@ TEST(RawNodeConfigTest, NamesFieldExpectationAndValue) {
   for (const Case& c : std::vector<Case>{
            {[](Config& c) { c.cluster = ClusterId{0}; }, "cluster: want > 0, got 0"},
            {[](Config& c) { c.id = kNoReplica; }, "id: want > 0, got 0"},
+           {[](Config& c) { c.incarnation = 0; },
+            "incarnation: want > 0, got 0; pass a new number at every start, e.g. a random one"},
            {[](Config& c) { c.priority = 9; }, "priority: want 0 to 8, got 9"},
            {[](Config& c) { c.lease = {.enabled = true}; },
             "lease.clock_error_ticks: want 1 to 7 (election_ticks - 3), got 0"},

@@ -57,9 +57,9 @@ class AsyncLoopTest : public ::testing::Test {
     config_.stall_timeout = kStallTicks * config_.tick;
     RestoredLog restored;
     restored.snapshot.configuration.voters = {kSelf, kPeer};
-    auto node =
-        RawNode::Create({.cluster = config_.cluster, .id = kSelf, .async_storage_writes = true},
-                        std::move(restored));
+    auto node = RawNode::Create(
+        {.cluster = config_.cluster, .id = kSelf, .incarnation = 1, .async_storage_writes = true},
+        std::move(restored));
     loop_ = std::make_unique<ReplicaLoop>(
         config_, std::move(node).value(),
         ReplicaLoopParts{.transport = world_, .planner = world_, .latencies = latencies_});

@@ -30,9 +30,11 @@ class MembershipRequestsTest : public ::testing::Test {
   void Start(const FeatureLevel& newest) {
     RestoredLog restored;
     restored.snapshot.configuration.voters = {ReplicaId{1}};
-    node_ = RawNode::Create({.cluster = ClusterId{7}, .id = ReplicaId{1}, .newest_level = newest},
-                            std::move(restored))
-                .value();
+    node_ =
+        RawNode::Create(
+            {.cluster = ClusterId{7}, .id = ReplicaId{1}, .incarnation = 1, .newest_level = newest},
+            std::move(restored))
+            .value();
     node_->Campaign();
     requests_ = std::make_unique<MembershipRequests>(*node_);
     Settle();

@@ -76,7 +76,8 @@ class ReplicaLoopFaultsTest : public testing::Test {
     RestoredLog restored;
     restored.snapshot.configuration.voters = config_.voters;
     absl::StatusOr<std::unique_ptr<RawNode>> node = RawNode::Create(
-        {.cluster = kCluster, .id = kSelf, .async_storage_writes = true}, std::move(restored));
+        {.cluster = kCluster, .id = kSelf, .incarnation = 1, .async_storage_writes = true},
+        std::move(restored));
     EXPECT_TRUE(node.ok()) << node.status();
     loop_ = std::make_unique<ReplicaLoop>(config_, *std::move(node),
                                           ReplicaLoopParts{.transport = transport_,

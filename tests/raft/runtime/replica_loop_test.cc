@@ -81,9 +81,11 @@ class ReplicaLoopTest : public ::testing::Test {
     config_.snapshot_entries = 10;
     RestoredLog restored;
     restored.snapshot.configuration.voters = config_.voters;
-    auto node = RawNode::Create(
-                    {.cluster = config_.cluster, .id = config_.id, .async_storage_writes = true},
-                    std::move(restored))
+    auto node = RawNode::Create({.cluster = config_.cluster,
+                                 .id = config_.id,
+                                 .incarnation = 1,
+                                 .async_storage_writes = true},
+                                std::move(restored))
                     .value();
     node->Campaign();
     loop_.emplace(config_, std::move(node),
@@ -461,6 +463,7 @@ class ReturnedVoterTest : public ReplicaLoopTest {
     config_.snapshot_entries = 1000;
     auto node = RawNode::Create({.cluster = config_.cluster,
                                  .id = config_.id,
+                                 .incarnation = 1,
                                  .max_new_voter_lag = 1000,
                                  .async_storage_writes = true},
                                 std::move(restored))

@@ -119,9 +119,9 @@ void ExpectNoAllocationsAfterWarmUp(Applies applies) {
   const ReplicaConfig config{.cluster = ClusterId{1}, .id = ReplicaId{1}, .voters = {ReplicaId{1}}};
   RestoredLog restored;
   restored.snapshot.configuration.voters = config.voters;
-  auto node =
-      RawNode::Create({.cluster = config.cluster, .id = config.id, .async_storage_writes = true},
-                      std::move(restored));
+  auto node = RawNode::Create(
+      {.cluster = config.cluster, .id = config.id, .incarnation = 1, .async_storage_writes = true},
+      std::move(restored));
   ASSERT_TRUE(node.ok()) << node.status();
   (*node)->Campaign();
   NoTransport transport;
