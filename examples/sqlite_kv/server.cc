@@ -97,7 +97,6 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(rpc::RaftServerOptions opt
 
   std::unique_ptr<Server> server(new Server(std::move(directory->lock), *std::move(store)));
   options.directory = directory->raft_directory();
-  options.planner = &server->planner_;
   auto started = rpc::RaftServer::Start(std::move(options), server->sessions_);
   if (!started.ok()) return started.status();
   server->raft_ = *std::move(started);

@@ -11,7 +11,6 @@
 #include "examples/sqlite_kv/store.h"
 #include "raft/runtime/replica.h"
 #include "raft/runtime/replica_config.h"
-#include "raft/runtime/session_planner.h"
 #include "raft/runtime/session_request.h"
 #include "raft/runtime/session_state_machine.h"
 #include "raft/storage/file.h"
@@ -51,7 +50,6 @@ class Server {
   const std::unique_ptr<raft::DirectoryLock> lock_;
   const std::unique_ptr<Store> store_;
   raft::SessionStateMachine sessions_{*store_, {}};
-  raft::SessionPlanner planner_{sessions_};
   std::unique_ptr<rpc::RaftServer> raft_;  // last, so that it stops first
 };
 

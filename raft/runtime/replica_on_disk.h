@@ -28,7 +28,7 @@ namespace blixard::raft {
 struct ReplicaOnDiskParts {
   Transport& transport;
   StateMachine& state_machine;               // empty, unless it has checkpoints
-  Planner* planner = nullptr;                // null: entries are requests as they came
+  Planner* planner = nullptr;                // null: as MakeDefaultPlanner (session_planner.h)
   LeadershipListener* leadership = nullptr;  // null = nobody asks
 };
 
@@ -52,7 +52,8 @@ class ReplicaOnDisk {
   // found, what a crash had torn and was cut, and which snapshots are damaged. `on_failure` and
   // errors as for Replica::Start; besides those of Wal::Open and SnapshotStore::Open. Settings that
   // are wrong leave nothing on the disk. kDataLoss if the directory had a log and its files are
-  // gone.
+  // gone. kFailedPrecondition if the state machine has gained or lost client sessions since the
+  // directory got its first request or snapshot.
   static absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> Start(
       const ReplicaConfig& config, const DiskOptions& disk, const ReplicaOnDiskParts& parts,
       std::function<void(const absl::Status&)> on_failure);
@@ -73,8 +74,8 @@ class ReplicaOnDisk {
   PosixFileSystem files_;
   std::unique_ptr<Wal> wal_;
   std::unique_ptr<SnapshotStore> snapshots_;
-  PassThroughPlanner pass_through_;
-  std::unique_ptr<Replica> replica_;  // uses all of the above
+  std::unique_ptr<Planner> default_planner_;  // null if one was given
+  std::unique_ptr<Replica> replica_;          // uses all of the above
 };
 
 }  // namespace blixard::raft

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/string_view.h"
@@ -14,6 +15,7 @@
 #include "raft/runtime/log_clock.h"
 #include "raft/runtime/planner.h"
 #include "raft/runtime/session_state_machine.h"
+#include "raft/runtime/state_machine.h"
 
 namespace blixard::raft {
 
@@ -34,6 +36,11 @@ class SessionPlanner : public Planner {
   const SessionStateMachine& sessions_;
   LogClock clock_;
 };
+
+// The planner of a replica that is given none: a SessionPlanner if `machine` has sessions, and
+// otherwise a PassThroughPlanner. `machine` must outlive it.
+std::unique_ptr<Planner> MakeDefaultPlanner(
+    const StateMachine& machine, LogClock::Source clock = std::chrono::steady_clock::now);
 
 }  // namespace blixard::raft
 

@@ -12,7 +12,8 @@
 // from 2^32 on, and gives terms with each request (repeat_terms.h): up to which number it has been
 // answered, and for how long it repeats. There is no window then, nobody is evicted, and what the
 // client says it may repeat is remembered for so long. When too much is remembered, new requests
-// are refused (SessionRefusal::kBusy). Replicas need a SessionPlanner for the time to pass.
+// are refused (SessionRefusal::kBusy). The time comes from a SessionPlanner, which a ReplicaOnDisk
+// installs unless it is given another planner.
 #ifndef BLIXARD_RAFT_RUNTIME_SESSION_REQUEST_H_
 #define BLIXARD_RAFT_RUNTIME_SESSION_REQUEST_H_
 

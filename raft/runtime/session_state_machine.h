@@ -53,6 +53,7 @@ class SessionStateMachine : public StateMachine {
   // refused: what it stands for is known by a checksum.
   void SetLevel(const FeatureLevel& level) override;
   DurableStateMachine* AsDurable() override { return inner_.AsDurable(); }
+  const SessionStateMachine* AsSessions() const override { return this; }
 
   const SessionTable& sessions() const { return sessions_; }
 

@@ -15,6 +15,7 @@
 namespace blixard::raft {
 
 class DurableStateMachine;
+class SessionStateMachine;
 
 // Takes what applying an entry gave. On the replica that proposed the entry each outcome answers
 // the proposal at that position of the batch; everywhere else it is dropped.
@@ -72,6 +73,10 @@ class StateMachine {
 
   // The machine that keeps the state in its own database, if any. A wrapper must forward this.
   virtual DurableStateMachine* AsDurable() { return nullptr; }
+
+  // The client sessions that every entry passes through, if any. A wrapper that passes all entries
+  // on unchanged should forward this. One that does not counts as having no sessions.
+  virtual const SessionStateMachine* AsSessions() const { return nullptr; }
 };
 
 }  // namespace blixard::raft

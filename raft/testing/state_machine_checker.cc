@@ -14,6 +14,7 @@
 #include "raft/core/types.h"
 #include "raft/runtime/durable_state_machine.h"
 #include "raft/runtime/pass_through_planner.h"
+#include "raft/runtime/session_planner.h"
 #include "raft/runtime/snapshots/snapshot_access.h"
 #include "raft/testing/checker_model.h"
 #include "raft/testing/checker_streams.h"
@@ -459,11 +460,12 @@ class Checker {
   void Start(Member& member, const std::function<CheckedReplica()>& create) {
     member.applied = 0;
     member.parts = create();
-    if (member.parts.planner == nullptr) {
-      member.parts.planner = std::make_shared<PassThroughPlanner>();
-    }
     if (member.parts.state_machine == nullptr) {
       return failure_.Update(absl::InvalidArgumentError("create returned no state machine"));
+    }
+    if (member.parts.planner == nullptr) {
+      // Without a clock, so that a seed always gives the same entries.
+      member.parts.planner = MakeDefaultPlanner(*member.parts.state_machine, /*clock=*/nullptr);
     }
     if (member.parts.read_planned && !member.parts.read) {
       return failure_.Update(absl::InvalidArgumentError("with read_planned, a replica needs read"));

@@ -48,7 +48,7 @@ struct AppliedRequest {
 // object, use the aliasing constructor: `.planner = {parts, &parts->planner}`.
 struct CheckedReplica {
   std::shared_ptr<StateMachine> state_machine{};
-  std::shared_ptr<Planner> planner{};  // null: PassThroughPlanner
+  std::shared_ptr<Planner> planner{};  // null: MakeDefaultPlanner, whose time stands still
   // Optional. Called after each entry and restore, with the committed requests that have led to
   // this replica's state, oldest first. Replicas agree on a planner's wrong decision, so only the
   // invariant can find one.

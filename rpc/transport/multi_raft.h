@@ -64,7 +64,7 @@ class MultiRaft {
   // Owned by the caller. They must outlive the group's removal.
   struct GroupParts {
     raft::StateMachine& state_machine;  // empty, unless it has checkpoints
-    raft::Planner* planner = nullptr;   // null: entries are requests as they came
+    raft::Planner* planner = nullptr;   // null: as in raft::ReplicaOnDiskParts
     raft::LeadershipListener* leadership = nullptr;
   };
 

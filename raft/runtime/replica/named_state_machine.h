@@ -28,6 +28,7 @@ class NamedStateMachine final : public StateMachine {
   uint32_t newest_level() const override { return machine_.newest_level(); }
   void SetLevel(const FeatureLevel& level) override { machine_.SetLevel(level); }
   DurableStateMachine* AsDurable() override { return machine_.AsDurable(); }
+  const SessionStateMachine* AsSessions() const override { return machine_.AsSessions(); }
 
  private:
   StateMachine& machine_;

@@ -11,7 +11,9 @@
 #include "raft/core/configuration_codec.h"
 #include "raft/runtime/replica/log_marker.h"
 #include "raft/runtime/replica/running_replica.h"
+#include "raft/runtime/replica/session_record.h"
 #include "raft/runtime/replica/shortage.h"
+#include "raft/runtime/session_planner.h"
 #include "raft/storage/directory_path.h"
 #include "raft/storage/initial_voters.h"
 
@@ -106,13 +108,20 @@ absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> ReplicaOnDisk::Make(
   auto snapshots = OpenSnapshots(*snapshot_files, config, disk, shared != nullptr);
   if (!snapshots.ok()) return snapshots.status();
   made->snapshots_ = *std::move(snapshots);
+  const SessionUse sessions = {
+      .directory = LogOptions(config, disk).directory,
+      .has_sessions = parts.state_machine.AsSessions() != nullptr,
+      .has_snapshot = made->snapshots_->newest().value_or(SnapshotMeta{}).last.index > LogIndex{0}};
+  if (absl::Status same = CheckSessionRecord(made->files_, sessions, log->recovered); !same.ok())
+    return same;
   absl::StatusOr<std::vector<ReplicaId>> voters = config.voters;
   if (!made->snapshots_->newest().has_value()) {
     voters = ResolveInitialVoters(made->files_, LogOptions(config, disk).directory, log->recovered,
                                   config.voters);
   }
   if (!voters.ok()) return voters.status();
-  Planner& planner = parts.planner != nullptr ? *parts.planner : made->pass_through_;
+  if (parts.planner == nullptr) made->default_planner_ = MakeDefaultPlanner(parts.state_machine);
+  Planner& planner = parts.planner != nullptr ? *parts.planner : *made->default_planner_;
   const ReplicaParts all = {.storage = *made->wal_,
                             .transport = parts.transport,
                             .planner = planner,
@@ -126,6 +135,7 @@ absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> ReplicaOnDisk::Make(
                                       std::move(on_failure), shared, &*voters);
   if (!replica.ok()) return replica.status();
   made->replica_ = *std::move(replica);
+  if (absl::Status noted = WriteSessionRecord(made->files_, sessions); !noted.ok()) return noted;
   return made;
 }
 
