@@ -26,7 +26,7 @@ int main() {
             [cluster] { return cluster->ReadPlanned("") + cluster->ReadPlanned("t0"); }};
   };
   const absl::Status status =
-      blixard::raft::CheckStateMachine({.create = create, .next_request = NextRequest, .runs = 10});
+      blixard::raft::CheckStateMachine({.create = create, .next_request = NextRequest});
   std::cout << status << '\n';
   return status.ok() ? 0 : 1;
 }

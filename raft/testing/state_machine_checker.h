@@ -8,8 +8,7 @@
 //       },
 //       .next_request = [](memory::SplitMix& random, FeatureLevel) {
 //         return absl::StrCat("add ", random.Below(10));
-//       },
-//       .runs = 10});
+//       }});
 //
 // On one thread, without a network or a Replica, it does what state_machine.h and planner.h allow:
 // batches of any size, plans that are never committed, new leaders, replicas that lag, views that
@@ -83,9 +82,9 @@ struct CheckerOptions {
   // The checker sleeps this long before a last replica replays the log, so that it also finds a
   // clock of whole seconds. Only the first run has the delay.
   absl::Duration replay_delay = absl::Seconds(1);
-  // Each run starts from the empty state, with the next seed. Use ten: one long run misses a bug
-  // that the requests can reach only while the state is young.
-  size_t runs = 1;
+  // Each run starts from the empty state, with the next seed. One long run misses a bug that the
+  // requests can reach only while the state is young.
+  size_t runs = 10;
 };
 
 // Stops at the first run that fails. Prints each seed to standard error first, since a bug may
