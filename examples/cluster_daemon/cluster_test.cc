@@ -25,8 +25,8 @@ int main() {
         .read_planned =
             [cluster] { return cluster->ReadPlanned("") + cluster->ReadPlanned("t0"); }};
   };
-  const absl::Status status =
-      blixard::raft::CheckStateMachine({.create = create, .next_request = NextRequest});
+  const absl::Status status = blixard::raft::CheckStateMachine(
+      {.create = create, .next_request = NextRequest, .config = {.async_planning = true}});
   std::cout << status << '\n';
   return status.ok() ? 0 : 1;
 }

@@ -146,6 +146,7 @@ int main(int argc, char** argv) {
   for (int i = 3; i < argc - options.join; ++i) {
     if (argv[i] != std::string("-")) options.peers[static_cast<raft::ReplicaId>(i - 2)] = argv[i];
   }
+  options.config.async_planning = true;  // so that a slow plan costs no election
   options.config.forwards_proposals = true;
   options.config.snapshot_entries = kSnapshotEntries;
   options.config.max_retained_bytes = kRetainedBytes;

@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/time/time.h"
 #include "raft/runtime/pool_budgets.h"
 
 namespace blixard::raft {
@@ -25,6 +26,17 @@ constexpr uint64_t kNearNs = 1'000'000;
 constexpr uint64_t kQuickApplyNs = 250'000;
 // So does a disk with more than this in flight, since the cost of a write then follows its size.
 constexpr uint64_t kMaxGatheredBytes = 192 << 10;
+// Two of the shortest ticks.
+constexpr uint64_t kMinElectionTimeoutNs = 2'000'000;
+
+void WarnIfPlannerBlocked(const ReplicaConfig& config, uint64_t duration_ns) {
+  if (duration_ns < kMinElectionTimeoutNs) return;  // spares a quick plan the arithmetic below
+  const absl::Duration duration = absl::Nanoseconds(duration_ns);
+  LOG_IF(WARNING, duration >= config.tick * config.election_ticks)
+      << "replica " << config.id << " of cluster " << config.cluster << ": the planner blocked for "
+      << absl::Trunc(duration, absl::Milliseconds(1))
+      << ", which stops heartbeats for an election timeout; set ReplicaConfig::async_planning";
+}
 
 }  // namespace
 
@@ -176,8 +188,11 @@ void ProposalPipeline::StartTask(PlanTask::Kind kind) {
   planned_ = kind == PlanTask::Kind::kEndTerm ? PlannedState::kNone : PlannedState::kValid;
   task_state_ = TaskState::kStarted;
   if (config_.async_planning) return;
+  const uint64_t begun_ns =
+      kind == PlanTask::Kind::kPlan ? plan_begun_ns_ : latencies_.NowNanoseconds();
   task_.Run(planner_);
   task_state_ = TaskState::kDone;
+  WarnIfPlannerBlocked(config_, latencies_.NowNanoseconds() - begun_ns);
 }
 
 void ProposalPipeline::FinishTask() {
