@@ -22,10 +22,12 @@ namespace rpc = blixard::rpc;
 
 namespace {
 
-constexpr const char* kUsage = R"(Usage: cluster_daemon ID DIRECTORY ADDRESS... [--join]
+constexpr const char* kUsage =
+    R"(Usage: cluster_daemon ID DIRECTORY ADDRESS... [--join] [--trusted-network]
 Runs replica ID, counted from 1, of the replicas at the addresses, until its input ends.
   cluster_daemon 1 data/1 127.0.0.1:7001 127.0.0.1:7002 127.0.0.1:7003
 The address - skips an ID. With --join, the replica waits to replace a member.
+An address beyond loopback needs --trusted-network, because the replicas do not use TLS.
 Requests to any replica: list [TENANT], leader, allocations, and those in cluster.h
 Requests to the leader: replace OLD_ID ID ADDRESS
 Exit codes: 1 if the replica fails, 2 for bad arguments.
@@ -142,9 +144,11 @@ int main(int argc, char** argv) {
   ReplicatedCluster cluster;  // must outlive the server
   rpc::RaftServerOptions options = {
       .id = raft::ReplicaId{id}, .directory = argv[2], .planner = &cluster};
-  options.join = argv[argc - 1] == std::string("--join");
-  for (int i = 3; i < argc - options.join; ++i) {
-    if (argv[i] != std::string("-")) options.peers[static_cast<raft::ReplicaId>(i - 2)] = argv[i];
+  std::vector<std::string> addresses(argv + 3, argv + argc);
+  options.join = std::erase(addresses, "--join") > 0;
+  const bool trusted_network = std::erase(addresses, "--trusted-network") > 0;
+  for (size_t i = 0; i < addresses.size(); ++i) {
+    if (addresses[i] != "-") options.peers[raft::ReplicaId{i + 1}] = addresses[i];
   }
   options.config.async_planning = true;  // so that a slow plan costs no election
   options.config.forwards_proposals = true;
@@ -154,7 +158,8 @@ int main(int argc, char** argv) {
     LOG(ERROR) << "the replica has stopped: " << failure;
     std::_Exit(1);
   };
-  const auto server = rpc::RaftServer::Start(options, cluster);
+  const auto server =
+      rpc::RaftServer::Start(options, cluster, {.trusted_network = trusted_network});
   if (!server.ok()) {
     LOG(ERROR) << "cannot start the replica: " << server.status();
     return absl::IsInvalidArgument(server.status()) ? 2 : 1;

@@ -77,6 +77,7 @@ struct Flags {
   std::string network = "local", directory;
   uint64_t id = 1;
   std::vector<std::string> peers, clients;
+  bool trusted_network = false;
 };
 
 // A copy of the map, its log on disk, and the service through which clients ask it.
@@ -155,8 +156,10 @@ template <class Network>
 absl::Status ServeOne(const Flags& flags, const sigset_t& stop) {
   std::map<raft::ReplicaId, std::string> addresses;
   for (const auto& peer : flags.peers) addresses[raft::ReplicaId{addresses.size() + 1}] = peer;
-  auto network = Network::Listen(
-      {.cluster = raft::ClusterId{1}, .self = raft::ReplicaId{flags.id}, .addresses = addresses});
+  auto network = Network::Listen({.cluster = raft::ClusterId{1},
+                                  .self = raft::ReplicaId{flags.id},
+                                  .addresses = addresses,
+                                  .trusted_network = flags.trusted_network});
   if (!network.ok()) return network.status();
   KeyValueReplica replica;
   auto status = replica.Start(flags, flags.id, addresses.size(), **network, flags.clients.front());
@@ -185,6 +188,8 @@ int main(int argc, char** argv) {
   app.add_option("--clients", flags.clients, "HOST:PORT of each replica here")->required();
   app.add_option("--id", flags.id, "The replica that is here, if one is");
   app.add_option("--peers", flags.peers, "HOST:PORT of replica 1, replica 2, and so on");
+  app.add_flag("--trusted-network", flags.trusted_network,
+               "Listen beyond loopback without TLS. Only replicas may be able to reach the port");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {  // CLI11 throws also when it was asked for help

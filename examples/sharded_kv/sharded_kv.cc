@@ -41,6 +41,7 @@ struct Flags {
   std::string directory;
   size_t shards = 1000;
   size_t founders = SIZE_MAX;
+  bool trusted_network = false;
 };
 
 std::pair<std::string, std::string> SplitFirstWord(absl::string_view text) {
@@ -109,7 +110,8 @@ class Store {
   absl::Status Start() {
     rpc::MultiRaftOptions options = {.fleet = raft::ClusterId{flags_.shards},
                                      .self = raft::ReplicaId{flags_.id},
-                                     .catalog_directory = PathOf("catalog")};
+                                     .catalog_directory = PathOf("catalog"),
+                                     .trusted_network = flags_.trusted_network};
     std::vector<raft::ReplicaId> founders;
     for (size_t id = 1; id <= flags_.peers.size(); ++id) {
       options.addresses[raft::ReplicaId{id}] = flags_.peers[id - 1];
@@ -242,6 +244,8 @@ int main(int argc, char** argv) try {
   app.add_option("--founders", flags.founders,
                  "How many of the first peers start with a replica of every shard. Default: all")
       ->check(CLI::PositiveNumber);
+  app.add_flag("--trusted-network", flags.trusted_network,
+               "Listen beyond loopback without TLS. Only replicas may be able to reach the port");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

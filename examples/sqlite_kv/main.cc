@@ -17,6 +17,7 @@
 #include "examples/sqlite_kv/store.h"
 #include "raft/core/types.h"
 #include "rpc/transport/raft_server.h"
+#include "rpc/transport/tcp_transport.h"
 
 namespace blixard::sqlite_kv {
 namespace {
@@ -55,12 +56,12 @@ int Restore(const std::string& backup, const rpc::RaftServerOptions& options) {
   return 0;
 }
 
-int Serve(rpc::RaftServerOptions options) {
+int Serve(rpc::RaftServerOptions options, const rpc::TcpTransportOptions& transport) {
   options.on_failure = [](const absl::Status& failure) {
     LOG(ERROR) << "the replica has stopped: " << failure;
     std::_Exit(1);
   };
-  const auto server = Server::Start(options);
+  const auto server = Server::Start(options, transport);
   if (!server.ok()) {
     LOG(ERROR) << "cannot start the replica: " << server.status();
     return absl::IsInvalidArgument(server.status()) ? 2 : 1;
@@ -74,6 +75,7 @@ int Serve(rpc::RaftServerOptions options) {
 int Run(int argc, char** argv) {
   rpc::RaftServerOptions options = {.config = DefaultConfig(),
                                     .disk = {.reserve_bytes = Store::kReserveBytes}};
+  rpc::TcpTransportOptions transport;
   size_t id = 0;
   uint64_t cluster = 1;
   std::vector<std::string> peers;
@@ -88,6 +90,8 @@ int Run(int argc, char** argv) {
       ->capture_default_str()
       ->check(CLI::Range(int64_t{1}, INT64_MAX, "NUMBER"));
   app.add_flag("--join", options.join, "Never found a group: if empty, wait to be added to one");
+  app.add_flag("--trusted-network", transport.trusted_network,
+               "Listen beyond loopback without TLS. Only replicas may be able to reach the port");
   app.add_flag_callback(
       "--no-checkpoints", [&] { TurnOffCheckpoints(options.config); },
       "Copy the map for each snapshot, and rebuild it at each start");
@@ -121,7 +125,7 @@ int Run(int argc, char** argv) {
     return 2;
   }
   for (size_t i = 0; i < peers.size(); ++i) options.peers[raft::ReplicaId{i + 1}] = peers[i];
-  return Serve(options);
+  return Serve(options, transport);
 }
 
 }  // namespace

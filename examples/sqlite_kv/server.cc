@@ -89,7 +89,8 @@ void TurnOffCheckpoints(raft::ReplicaConfig& config) {
   config.snapshot_bytes = raft::ReplicaConfig().snapshot_bytes;
 }
 
-absl::StatusOr<std::unique_ptr<Server>> Server::Start(rpc::RaftServerOptions options) {
+absl::StatusOr<std::unique_ptr<Server>> Server::Start(rpc::RaftServerOptions options,
+                                                      const rpc::TcpTransportOptions& transport) {
   absl::StatusOr<DataDirectory> directory = DataDirectory::Lock(options.directory);
   if (!directory.ok()) return directory.status();
   auto store = OpenStore(*directory, options.config.checkpoints);
@@ -97,7 +98,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(rpc::RaftServerOptions opt
 
   std::unique_ptr<Server> server(new Server(std::move(directory->lock), *std::move(store)));
   options.directory = directory->raft_directory();
-  auto started = rpc::RaftServer::Start(std::move(options), server->sessions_);
+  auto started = rpc::RaftServer::Start(std::move(options), server->sessions_, transport);
   if (!started.ok()) return started.status();
   server->raft_ = *std::move(started);
   return server;

@@ -15,6 +15,7 @@
 #include "raft/runtime/session_state_machine.h"
 #include "raft/storage/file.h"
 #include "rpc/transport/raft_server.h"
+#include "rpc/transport/tcp_transport.h"
 
 namespace blixard::sqlite_kv {
 
@@ -28,7 +29,8 @@ void TurnOffCheckpoints(raft::ReplicaConfig& config);
 class Server {
  public:
   // `options.directory` gets the database, and Raft's files in raft/.
-  static absl::StatusOr<std::unique_ptr<Server>> Start(rpc::RaftServerOptions options);
+  static absl::StatusOr<std::unique_ptr<Server>> Start(
+      rpc::RaftServerOptions options, const rpc::TcpTransportOptions& transport = {});
 
   // Returns the response to a request, as --help describes them.
   std::string Handle(absl::string_view request);

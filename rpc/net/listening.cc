@@ -65,6 +65,15 @@ bool IsOnLoopbackOnly(const std::string& address) {
   return found.ok() && std::all_of(found->begin(), found->end(), IsLoopback);
 }
 
+absl::Status CheckPlaintextListener(const std::string& address) {
+  const absl::StatusOr<std::vector<SocketAddress>> found = FindAddresses(address, AI_PASSIVE);
+  if (!found.ok() || std::ranges::all_of(*found, IsLoopback)) return found.status();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "cannot listen on ", address,
+      " without TLS, because any process that can connect could act as a replica; use TLS, or set "
+      "trusted_network if only replicas can reach it"));
+}
+
 absl::StatusOr<std::vector<TcpSocket>> ListenOnAll(const std::string& address,
                                                    TcpSocket::Port port) {
   const absl::StatusOr<HostPort> parsed = ParseHostPort(address);

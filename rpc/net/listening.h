@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "raft/core/types.h"
 #include "rpc/net/name_lookup.h"
@@ -23,6 +24,10 @@ std::string WhereToListen(const std::string& address,
 
 // Whether nobody but programs of this machine reaches what listens there.
 bool IsOnLoopbackOnly(const std::string& address);
+
+// For a peer transport that has neither TLS nor `trusted_network`. `address` is the result of
+// WhereToListen. kInvalidArgument unless it is loopback only.
+absl::Status CheckPlaintextListener(const std::string& address);
 
 // A socket on each address that `address` stands for, but for those that this machine does not
 // have or has in use; at least one. 0.0.0.0 is [::] as well. Errors as of TcpSocket::Listen.

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <shared_mutex>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -110,15 +111,17 @@ absl::StatusOr<std::unique_ptr<GrpcTransport>> GrpcTransport::Listen(
   }
   if (absl::Status valid = CheckPeers(options.self, options.addresses); !valid.ok()) return valid;
   if (absl::Status valid = ValidatePeerTls(options.tls); !valid.ok()) return valid;
+  const std::string listen = WhereToListen(self->second, options.addresses);
+  if (options.tls.mode == TlsMode::kOff && !options.trusted_network) {
+    if (absl::Status safe = CheckPlaintextListener(listen); !safe.ok()) return safe;
+  }
   auto parts = raft::ShortageAsStatus(
       absl::StrCat("transport of replica ", static_cast<uint64_t>(options.self)),
       [&]() -> absl::StatusOr<std::unique_ptr<Parts>> { return std::make_unique<Parts>(options); });
   if (!parts.ok()) return parts.status();
-  absl::StatusOr<std::unique_ptr<GrpcServer>> server =
-      GrpcServer::Start({.listen = WhereToListen(self->second, options.addresses),
-                         .tls = options.tls,
-                         .hooks = RequireReplicaCertificates(options.tls)},
-                        {(*parts)->service.Methods()});
+  absl::StatusOr<std::unique_ptr<GrpcServer>> server = GrpcServer::Start(
+      {.listen = listen, .tls = options.tls, .hooks = RequireReplicaCertificates(options.tls)},
+      {(*parts)->service.Methods()});
   if (!server.ok()) return server.status();
   (*parts)->server = *std::move(server);
   return std::unique_ptr<GrpcTransport>(new GrpcTransport(*std::move(parts)));

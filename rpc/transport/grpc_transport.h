@@ -29,6 +29,9 @@ struct GrpcTransportOptions {
   std::map<raft::ReplicaId, std::string> addresses{};
   // Mutual TLS, as between the replicas of blixardd. Changed files are reloaded. No tokens.
   ServerTls tls = {};
+  // Allows listening beyond loopback with TlsMode::kOff. Set it only if nothing but replicas can
+  // reach the port.
+  bool trusted_network = false;
 };
 
 // Links follow the membership. Any process that can connect can act as any peer. With
@@ -36,8 +39,9 @@ struct GrpcTransportOptions {
 class GrpcTransport : public raft::Transport {
  public:
   // Listens and begins to connect. kInvalidArgument when `addresses` lacks `self` or names an
-  // address that is none, or one for two peers, and for invalid `tls`; kUnavailable when it cannot
-  // listen there; kResourceExhausted without the descriptors, memory or threads that it needs.
+  // address that is none, or one for two peers, for invalid `tls`, and beyond loopback with neither
+  // TLS nor `trusted_network`; kUnavailable when it cannot listen there; kResourceExhausted without
+  // the descriptors, memory or threads that it needs.
   static absl::StatusOr<std::unique_ptr<GrpcTransport>> Listen(const GrpcTransportOptions& options);
   ~GrpcTransport() override;  // stops
 

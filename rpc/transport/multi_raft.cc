@@ -30,15 +30,18 @@ absl::StatusOr<std::unique_ptr<GrpcTransport>> ListenForGrpc(const MultiRaftOpti
   return GrpcTransport::Listen({.cluster = options.fleet,
                                 .self = options.self,
                                 .addresses = options.addresses,
-                                .tls = options.tls});
+                                .tls = options.tls,
+                                .trusted_network = options.trusted_network});
 }
 
 absl::StatusOr<std::unique_ptr<TcpTransport>> ListenForTcp(const MultiRaftOptions& options) {
   if (options.tls.mode != TlsMode::kOff)
     return absl::InvalidArgumentError("tls: the TCP transport has no TLS; set network to kGrpc");
   if (absl::Status valid = options.tls.Validate(); !valid.ok()) return valid;  // files but no mode
-  return TcpTransport::Listen(
-      {.cluster = options.fleet, .self = options.self, .addresses = options.addresses});
+  return TcpTransport::Listen({.cluster = options.fleet,
+                               .self = options.self,
+                               .addresses = options.addresses,
+                               .trusted_network = options.trusted_network});
 }
 
 }  // namespace

@@ -56,6 +56,10 @@ struct MultiRaftOptions {
   // As ReplicaConfig::max_catch_up_bytes, for all groups together. Beyond it, the group that keeps
   // the most gives up its oldest entries. A group's own limit applies too, if it is set.
   std::optional<uint64_t> max_catch_up_bytes{};
+
+  // Allows listening beyond loopback without TLS. Set it only if nothing but replicas can reach the
+  // port.
+  bool trusted_network = false;
 };
 
 // Thread-safe.

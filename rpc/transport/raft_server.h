@@ -4,7 +4,7 @@
 //   auto outcome = raft::ProposeAndWait((*server)->replica(), "5");  // on the leader
 //
 // With mutual TLS, include grpc_transport.h and call Start<GrpcTransport>(options, counter,
-// {.tls = tls}).
+// {.tls = tls}). Without TLS, an address beyond loopback needs {.trusted_network = true} there.
 #ifndef BLIXARD_RPC_TRANSPORT_RAFT_SERVER_H_
 #define BLIXARD_RPC_TRANSPORT_RAFT_SERVER_H_
 

@@ -74,8 +74,11 @@ absl::StatusOr<std::unique_ptr<TcpTransport>> TcpTransport::Make(
                      static_cast<uint64_t>(options.self), ")"));
   }
   if (absl::Status valid = CheckPeers(options.self, options.addresses); !valid.ok()) return valid;
-  absl::StatusOr<TcpSocket> listening =
-      TcpSocket::Listen(WhereToListen(own->second, options.addresses));
+  const std::string listen = WhereToListen(own->second, options.addresses, options.find_addresses);
+  if (!options.trusted_network) {
+    if (absl::Status safe = CheckPlaintextListener(listen); !safe.ok()) return safe;
+  }
+  absl::StatusOr<TcpSocket> listening = TcpSocket::Listen(listen);
   if (!listening.ok()) return listening.status();
   auto poller = SocketPoller::Create(options.spin_limit);
   if (!poller.ok()) return poller.status();

@@ -52,6 +52,8 @@ struct TcpTransportOptions {
   NameLookup::Find find_addresses = FindByResolver;
   // An accepted connection that has not sent its hello by then is closed.
   std::chrono::milliseconds hello_timeout{10'000};
+  // Allows listening beyond loopback. Set it only if nothing but replicas can reach the port.
+  bool trusted_network = false;
 };
 
 // Links follow the membership: made and closed while others send.
@@ -63,8 +65,8 @@ class TcpTransport : public raft::Transport {
   static constexpr size_t kMaxStreams = 256;
 
   // Listens and begins to connect. kInvalidArgument when `addresses` lacks `self` or names an
-  // address that is none; kResourceExhausted without the descriptors, memory or thread that it
-  // needs; what the system says when it cannot listen.
+  // address that is none, and beyond loopback without `trusted_network`; kResourceExhausted without
+  // the descriptors, memory or thread that it needs; what the system says when it cannot listen.
   static absl::StatusOr<std::unique_ptr<TcpTransport>> Listen(const TcpTransportOptions& options);
   ~TcpTransport() override;  // stops
 

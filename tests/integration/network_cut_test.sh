@@ -82,7 +82,7 @@ others() { echo 1 2 3 | tr -d "$1"; }
 # Not by inside: a function in the background is a process of its own, which would get the signals.
 serve() {
   ip netns exec "$prefix-$1" "$raft_kv" --network "$network" --id "$1" \
-    --peers 10.77.0.1:7000 10.77.0.2:7000 10.77.0.3:7000 --directory data \
+    --peers 10.77.0.1:7000 10.77.0.2:7000 10.77.0.3:7000 --directory data --trusted-network \
     --clients "10.77.0.$1:9000" 2>>"log$1" &
   running[$1]=$!
 }
