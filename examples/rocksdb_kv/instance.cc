@@ -1,5 +1,8 @@
 #include "examples/rocksdb_kv/instance.h"
 
+#include <rocksdb/env.h>
+#include <rocksdb/utilities/backup_engine.h>
+
 #include <string>
 #include <system_error>
 #include <utility>
@@ -41,6 +44,27 @@ absl::Status CopyAndSync(const fs::path& from, const fs::path& to) {
   return file.ok() ? (*file)->SyncData() : file.status();
 }
 
+absl::Status CopyPlainDirectory(const fs::path& from, const fs::path& to) {
+  const auto names = raft::PosixFileSystem().List(from);
+  if (!names.ok()) return names.status();
+  absl::Status status;
+  for (const std::string& name : *names) {
+    if (status.ok()) status = CopyAndSync(from / name, to / name);
+  }
+  return status;
+}
+
+// The engine syncs the files that it restores.
+absl::Status RestoreVerified(const fs::path& from, const fs::path& to) {
+  rocksdb::BackupEngineReadOnly* opened = nullptr;
+  rocksdb::Status status = rocksdb::BackupEngineReadOnly::Open(rocksdb::BackupEngineOptions(from),
+                                                               rocksdb::Env::Default(), &opened);
+  const std::unique_ptr<rocksdb::BackupEngineReadOnly> engine(opened);
+  if (status.ok()) status = engine->RestoreDBFromLatestBackup(to, to);
+  if (!status.IsCorruption() && !status.IsNotFound()) return Check(status);
+  return absl::DataLossError("the backup is damaged: " + status.ToString());
+}
+
 }  // namespace
 
 absl::Status Check(const rocksdb::Status& status) {
@@ -73,15 +97,13 @@ absl::StatusOr<std::shared_ptr<Instance>> Instance::Open(const fs::path& root) {
 absl::Status Instance::Copy(const fs::path& from, const fs::path& root) {
   raft::PosixFileSystem files;
   std::error_code error;
-  if (!fs::exists(from / "CURRENT", error)) {
-    return absl::FailedPreconditionError(from.string() + " is not a RocksDB directory");
+  const bool is_plain = fs::exists(from / "CURRENT", error);
+  if (!is_plain && !fs::exists(from / "meta", error)) {
+    return absl::FailedPreconditionError(from.string() + " is not a RocksDB directory or backup");
   }
-  const auto names = files.List(from);
-  if (!names.ok()) return names.status();
   absl::Status status = raft::MakeDirectories(files, root / "0");
-  for (const std::string& name : *names) {
-    if (status.ok()) status = CopyAndSync(from / name, root / "0" / name);
-  }
+  if (status.ok())
+    status = is_plain ? CopyPlainDirectory(from, root / "0") : RestoreVerified(from, root / "0");
   if (status.ok()) status = files.SyncDirectory(root / "0");
   return status.ok() ? PointLinkAt(root, 0) : status;
 }
@@ -108,11 +130,22 @@ absl::StatusOr<std::shared_ptr<Instance>> Instance::Replace(
   return next;
 }
 
+// A rocksdb::Checkpoint would have no checksum over its files, and would consist of hard links.
+absl::Status Instance::BackUp(const fs::path& to) {
+  rocksdb::BackupEngine* opened = nullptr;
+  const rocksdb::Status status = rocksdb::BackupEngine::Open(rocksdb::BackupEngineOptions(to),
+                                                             rocksdb::Env::Default(), &opened);
+  const std::unique_ptr<rocksdb::BackupEngine> engine(opened);
+  return Check(status.ok() ? engine->CreateNewBackup(db_.get()) : status);
+}
+
 fs::path Instance::directory() const { return root_ / std::to_string(number_); }
 
 absl::Status Instance::OpenDatabase() {
   rocksdb::Options options;
   options.create_if_missing = true;
+  options.max_open_files =
+      256;  // by default every table stays open, beyond the usual limit of 1,024
   rocksdb::DB* db = nullptr;
   const absl::Status opened = Check(rocksdb::DB::Open(options, directory(), &db));
   db_.reset(db);

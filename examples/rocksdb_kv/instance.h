@@ -26,13 +26,17 @@ class Instance {
   // Opens the current instance, and deletes all others. Creates `root` if it is missing.
   static absl::StatusOr<std::shared_ptr<Instance>> Open(const std::filesystem::path& root);
 
-  // Creates a durable `root` from the files of a RocksDB directory that is not open.
+  // Creates a durable `root` from a result of BackUp, whose checksums are verified. It also imports
+  // a plain RocksDB directory that is not open, in which it cannot detect a truncated file.
   static absl::Status Copy(const std::filesystem::path& from, const std::filesystem::path& root);
 
   Instance(std::filesystem::path root, uint64_t number);
   ~Instance();  // deletes its files if it is obsolete
 
   rocksdb::DB& db() { return *db_; }
+
+  // Creates a durable copy in the new directory `to`, with a checksum of each file.
+  absl::Status BackUp(const std::filesystem::path& to);
 
   // Fills a new instance, flushes it and makes it the current one. This one stays usable until it
   // is destroyed. `fill` need not write the WAL. For one thread at a time.

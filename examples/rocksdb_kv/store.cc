@@ -7,7 +7,6 @@
 
 #include <glog/logging.h>
 #include <rocksdb/db.h>
-#include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/utilities/write_batch_with_index.h>
 
 #include <algorithm>
@@ -110,14 +109,7 @@ class RocksStore final : public sqlite_kv::Store {
 
   Found Get(absl::string_view key) override { return Read(MapKey(key)); }
 
-  // What RocksDB calls a checkpoint is a synced copy. On the same file system, it uses hard links.
-  absl::Status BackUp(const std::string& path) override {
-    const std::shared_ptr<Instance> instance = Current();
-    rocksdb::Checkpoint* created = nullptr;
-    const rocksdb::Status status = rocksdb::Checkpoint::Create(&instance->db(), &created);
-    const std::unique_ptr<rocksdb::Checkpoint> checkpoint(created);
-    return Check(status.ok() ? checkpoint->CreateCheckpoint(path) : status);
-  }
+  absl::Status BackUp(const std::string& path) override { return Current()->BackUp(path); }
 
   absl::StatusOr<raft::EntryId> ReadLastEntry() override {
     const Found bytes = Read(kLastEntryKey);

@@ -182,6 +182,13 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const std::string& path) {
 absl::Status Store::CopyBackup(const std::string& backup, const std::string& path) {
   const absl::StatusOr<std::unique_ptr<Connection>> source = Connection::Open(backup);
   if (!source.ok()) return source.status();
+  absl::Status utf8 =
+      (*source)->Query("SELECT encoding = 'UTF-8' FROM pragma_encoding", {}, [](Row row) {
+        if (row.Number(0) == 1) return absl::OkStatus();
+        return absl::FailedPreconditionError(
+            "the database's encoding is UTF-16; copy its rows into a database that uses UTF-8");
+      });
+  if (!utf8.ok()) return utf8;
   const absl::Status checked = (*source)->Query("PRAGMA integrity_check(1)", {}, [](Row row) {
     if (row.Bytes(0) == "ok") return absl::OkStatus();
     return absl::DataLossError(absl::StrCat("the backup is damaged: ", row.Bytes(0)));
