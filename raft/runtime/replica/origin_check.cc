@@ -33,9 +33,8 @@ OriginCheck::OriginCheck(const ReplicaConfig& config, const RawNode& node, Trans
 
 // The first answers can be lost, because a peer has no link to a replica that it does not know yet.
 void OriginCheck::Tick() {
-  constexpr uint32_t kQueriesPerElection = 4;
   if (!is_restored() && !(has_heard_stranger_ && is_empty())) return;
-  if (asked_ticks_++ % (node_.config().election_ticks / kQueriesPerElection + 1) != 0) return;
+  if (asked_ticks_++ % node_.config().heartbeat_ticks != 0) return;
   for (const auto& [peer, origin] : origins_) {
     transport_.Send(MakePeerNote(node_.config(), kNoIdentity,
                                  {.kind = PeerNote::Kind::kFitnessQuery, .peer = peer}));
