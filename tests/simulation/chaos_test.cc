@@ -58,6 +58,7 @@ std::vector<Effect> Effects() {
       {{.kind = kTransferLeader}, Rare::kTransferDone},
       {{.kind = kForgetLeader}, Rare::kLeaderForgotten},
       {{.duration = 3 * kSecond, .kind = kForeignDisk}, Rare::kForeignDisk},
+      {{.duration = 4 * kSecond, .kind = kEmptyDisks}, Rare::kEmptyMajorityHeld},
       {{.duration = kSecond, .kind = kFailExecute, .amount = 1}, Rare::kFailedExecuteStop, true},
       {{.duration = kSecond, .kind = kFailDatabaseSync, .amount = 1},
        Rare::kFailedDatabaseSyncStop,

@@ -90,6 +90,10 @@ enum class Rare : uint8_t {
   kStalledLeaderDeposed,
   kForeignDisk,
   kForeignDiskWithoutIdentity,  // the group had only its founding mark
+  kFounderAwaited,
+  kFounderDiskLost,    // before the first election
+  kEmptyMajorityHeld,  // founders on empty disks waited for one that has the data
+  kOriginAsked,        // an empty replica asked its peers about a stranger
   kRemovalTold,
   // Only in worlds with databases.
   kCheckpointTaken,

@@ -42,6 +42,7 @@ constexpr std::array<KindRow, kFaultKinds> kRows = {{
     {"transfer_leader", 4, 0, 0, 0},
     {"forget_leader", 2, 0, 0, 0},
     {"foreign_disk", 0, 0, 0, 0},            // see AddFoundingFaults
+    {"empty_disks", 0, 0, 0, 0},             // see AddEmptyDiskFaults
     {"fail_execute", 0, 2 * kSecond, 1, 8},  // see AddDatabaseFaults, also for those below
     {"fail_database_sync", 0, 2 * kSecond, 1, 1},
     {"slow_applies", 0, 8 * kSecond, 200, 1400},
@@ -148,6 +149,28 @@ void AddDatabaseFaults(const FaultScheduleOptions& options, std::vector<Fault>& 
   }
 }
 
+// Disks are missing during the founding, or later while the remaining founders are late.
+void AddEmptyDiskFaults(const FaultScheduleOptions& options, std::vector<Fault>& faults) {
+  memory::SplitMix random(options.seed ^ 0x656d707479);
+  const uint32_t founders = options.awaited_founders;
+  const auto add = [&](Fault fault) {
+    fault.b = (fault.a + 1) % options.replicas;
+    if (fault.time < options.until) faults.push_back(fault);
+  };
+  for (const VirtualTime latest : {3 * kSecond, options.until}) {
+    if (random.Below(2) == 0) continue;
+    const auto time = static_cast<VirtualTime>(random.Below(static_cast<uint64_t>(latest)));
+    const auto first = static_cast<uint32_t>(random.Below(founders));
+    add({.time = time, .duration = 6 * kSecond, .kind = FaultKind::kEmptyDisks, .a = first});
+    for (uint32_t late = (founders / 2) + 1; late < founders; ++late) {
+      add({.time = time + 1,
+           .duration = static_cast<VirtualTime>(1 + random.Below(6)) * kSecond,
+           .kind = FaultKind::kProcessEnd,
+           .a = (first + late) % founders});
+    }
+  }
+}
+
 // The other faults rarely hit the first election, or keep a founder away until the group is in use.
 void AddFoundingFaults(const FaultScheduleOptions& options, std::vector<Fault>& faults) {
   memory::SplitMix random(options.seed ^ 0x666f756e64);
@@ -200,6 +223,7 @@ std::vector<Fault> DrawFaults(const FaultScheduleOptions& options) {
     now += static_cast<VirtualTime>(random.Below(static_cast<uint64_t>(2 * mean_gap)));
     if (now >= options.until) {
       if (options.has_databases) AddDatabaseFaults(options, faults);
+      if (options.awaited_founders > 0) AddEmptyDiskFaults(options, faults);
       AddFoundingFaults(options, faults);
       return faults;
     }

@@ -39,6 +39,7 @@ enum class FaultKind : uint8_t {
   kTransferLeader,  // the leader is asked to hand over to a
   kForgetLeader,    // a forgets its leader
   kForeignDisk,     // a runs on the disk of another group, drawn from `amount`
+  kEmptyDisks,      // a majority of the founders, from a on, runs on empty disks
   // Only in worlds with databases.
   kFailExecute,       // one of the next transactions (amount) of a's database fails
   kFailDatabaseSync,  // likewise, of its syncs
@@ -75,6 +76,7 @@ struct FaultScheduleOptions {
   VirtualTime until = 0;
   bool good_clocks = false;  // all count nearly the same time
   bool has_databases = false;
+  uint32_t awaited_founders = 0;  // how many the first election needs; 0: a majority suffices
 };
 
 // By time. Every fault is over by itself; the world ends what is left when it heals.

@@ -17,7 +17,8 @@ std::vector<Fault> Draw(uint64_t seed, bool good_clocks = false) {
                      .replicas = kReplicas,
                      .until = kUntil,
                      .good_clocks = good_clocks,
-                     .has_databases = seed % 4 == 1});
+                     .has_databases = seed % 4 == 1,
+                     .awaited_founders = seed % 2 == 1 ? 3U : 0U});
 }
 
 std::string Printed(const std::vector<Fault>& faults) {

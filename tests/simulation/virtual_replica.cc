@@ -12,6 +12,7 @@
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/node_status.h"
 #include "raft/core/raft_log.h"
+#include "raft/runtime/replica/peer_note.h"
 #include "raft/runtime/replica/restore_state.h"
 #include "raft/runtime/snapshots/opened_snapshot.h"
 #include "raft/storage/wal.h"
@@ -230,6 +231,7 @@ void VirtualReplica::StartLoop(std::unique_ptr<RawNode> node) {
                              [this] { return storage_->space().low() ? uint64_t{0} : UINT64_MAX; }},
           .history = kept_log_->history(),
           .propose = std::bind_front(&VirtualReplica::TakeForwarded, this)});
+  loop_->SetAwaitsAllFounders(!options_.founders.empty());
   ticks_.emplace(options_.id, std::chrono::nanoseconds(kTickTime), LocalNow());
   Round();
 }
@@ -446,11 +448,20 @@ void VirtualReplica::Outlet::Send(const Message& message) {
   if (replica_.is_ending_) return;
   if (message.type == MessageType::kVote && message.force) replica_.forced_term_ = message.term;
   if (replica_.is_feeding_) replica_.checks_.OnFed(message);
+  if (IsPeerNote(message) && ReadPeerNote(message).kind == PeerNote::Kind::kFitnessQuery &&
+      replica_.node().last_index() == LogIndex{0})
+    replica_.coverage_.Hit(Rare::kOriginAsked);
   replica_.surroundings_.Send(message);
 }
 
 void VirtualReplica::Outlet::SendFrame(ReplicaId to, absl::string_view frame) {
   replica_.surroundings_.SendPiece({.from = replica_.options_.id, .to = to, .frame = frame});
+}
+
+std::vector<ReplicaId> VirtualReplica::Outlet::ListConfiguredPeers() const {
+  std::vector<ReplicaId> peers = replica_.options_.founders;
+  std::erase(peers, replica_.id());
+  return peers;
 }
 
 void VirtualReplica::Watch() {
@@ -471,6 +482,7 @@ void VirtualReplica::Watch() {
       node.configuration().voters.size() > 1) {
     checks_.Fail("a stalled replica leads although there are other voters");
   }
+  if (!node.awaited_founders().empty()) coverage_.Hit(Rare::kFounderAwaited);
   WatchMembers(node);
   WatchLimits(node);
   checks_.OnStep(node, node.configuration());

@@ -113,6 +113,8 @@ struct VirtualReplicaOptions {
   std::optional<uint64_t> max_catch_up_bytes = std::nullopt;
   bool tie_breaker = false;
   ForwardingChecks* forwarding_checks = nullptr;  // not null: ReplicaConfig::forwards_proposals
+  // Not empty: the first election needs all founders, and these are its configured peers.
+  std::vector<ReplicaId> founders = {};
 };
 
 // Where the world's checks and counters are told of it all.
@@ -230,6 +232,7 @@ class VirtualReplica : private LeadershipListener {
     void Send(const Message& message) override;
     void Flush() override {}
     void SendFrame(ReplicaId to, absl::string_view frame) override;
+    std::vector<ReplicaId> ListConfiguredPeers() const override;
     TransferSlots* transfer_slots() override {
       return replica_.options_.has_transfer_slots ? &replica_.slots_ : nullptr;
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -141,7 +142,11 @@ class World final : public ReplicaSurroundings {
   void Act(uint32_t client, const Workload::Action& action);
   void BeginFault(uint64_t place);
   void InsertForeignDisk(const Fault& fault);
-  void TickForeignReplica();
+  void InsertEmptyDisks(const Fault& fault);
+  void LoseDiskBeforeFounding(uint32_t index);
+  void StartForeignReplica(const ForeignReplica::Options& options, VirtualTime duration);
+  void DeliverToForeignReplica(Message& message);
+  void TickForeignReplicas();
   void Heal();
   void LookForConvergence();
   void LeaveJoint();
@@ -170,7 +175,7 @@ class World final : public ReplicaSurroundings {
   DiskOperator operator_;
   std::vector<Fault> faults_;
 
-  std::optional<ForeignReplica> foreign_;
+  std::map<ReplicaId, ForeignReplica> foreign_;  // of one fault at a time
   VirtualTime foreign_until_ = 0;
   bool healed_ = false;
   bool converged_ = false;
@@ -220,6 +225,7 @@ void World::AddMachines() {
         .max_catch_up_bytes = CatchUpLimitOf(options_),
         .tie_breaker = IsTieBreaker(options_, i),
         .forwarding_checks = ForwardsProposals(options_) ? &forwarding_checks_ : nullptr};
+    if (AwaitsAllFounders(options_)) replica.founders = voters;
     if (i < voters_) {
       replica.voters = voters;
       replica.old_lives = static_cast<uint32_t>((options_.seed + i) % 3);
@@ -298,7 +304,7 @@ void World::HandleWorldEvent(const Event& event, EventKind kind) {
                  workload_.OnTimeout(event.a, static_cast<uint32_t>(event.b), agenda_.now()));
     case EventKind::kForeignTick:
       trace_.Note(event, 0);
-      return TickForeignReplica();
+      return TickForeignReplicas();
     case EventKind::kHeal:
       trace_.Note(event, 0);
       return Heal();
@@ -369,7 +375,7 @@ void World::HandleArrival(const Event& event, EventKind kind) {
                            message->log.index.value << 8 ^
                            static_cast<uint64_t>(message->from) << 4 ^ uint64_t{message->reject});
     if (trace_.tells()) trace_.Tell(agenda_.now(), Mail::Described(*message));
-    if (foreign_.has_value() && foreign_->id() == replica.id()) foreign_->Deliver(*message);
+    DeliverToForeignReplica(*message);
     if (replica.running()) replica.Deliver(std::move(message));
   } else if (kind == EventKind::kFrameArrives) {
     const std::string frame = mail_.TakeFrame(event.b);
@@ -478,37 +484,81 @@ void World::BeginFault(uint64_t place) {
   const Fault& fault = faults_[place];
   if (trace_.tells()) trace_.Tell(agenda_.now(), ToString(fault));
   if (fault.duration > 0) agenda_.After(fault.duration, EventKind::kFaultEnds, 0, place);
+  if (fault.kind == FaultKind::kEmptyDisks) return InsertEmptyDisks(fault);
   fault.kind == FaultKind::kForeignDisk ? InsertForeignDisk(fault) : chaos_.Begin(fault);
 }
 
 // A founder that has stored nothing cannot tell which group is its own (docs/raft.md).
 void World::InsertForeignDisk(const Fault& fault) {
-  if (foreign_.has_value() || fault.a >= voters_ || voters_ < 3 || !room_.operator_is_done())
-    return;
+  if (!foreign_.empty() || fault.a >= voters_ || voters_ < 3 || !room_.operator_is_done()) return;
   for (uint32_t i = 0; i < voters_; ++i) {
     if (i != fault.a && !room_.at(i).replica->has_stored_proposal()) return;
   }
-  room_.EndProcess(fault.a, fault.duration);
-  room_.at(fault.a).runs_foreign_replica = true;
-  foreign_.emplace(
-      ForeignReplica::Options{kSimulatedCluster, ReplicaId{fault.a + 1}, voters_, fault.amount},
-      mail_, checks_);
-  foreign_until_ = agenda_.now() + fault.duration;
-  agenda_.After(kTickTime, EventKind::kForeignTick);
+  StartForeignReplica({kSimulatedCluster, ReplicaId{fault.a + 1}, voters_, fault.amount},
+                      fault.duration);
   coverage_.Hit(Rare::kForeignDisk);
   const VirtualReplica* leader = room_.Leader();
   if (leader != nullptr && leader->node().identity() == kNoIdentity)
     coverage_.Hit(Rare::kForeignDiskWithoutIdentity);
 }
 
-void World::TickForeignReplica() {
+// As if their disks were not mounted. The original disks return when the fault ends.
+void World::InsertEmptyDisks(const Fault& fault) {
+  if (!foreign_.empty() || voters_ < 3 || !room_.operator_is_done()) return;
+  const uint32_t majority = (voters_ / 2) + 1;
+  if (!room_.at((fault.a + majority) % voters_).replica->has_stored_proposal())
+    return LoseDiskBeforeFounding(fault.a % voters_);
+  for (uint32_t i = 0; i < majority; ++i) {
+    StartForeignReplica({.cluster = kSimulatedCluster,
+                         .id = ReplicaId{((fault.a + i) % voters_) + 1},
+                         .voters = voters_,
+                         .seed = options_.seed,
+                         .is_empty = true},
+                        fault.duration);
+  }
+}
+
+// A founder that has not voted yet can start again as a founder.
+void World::LoseDiskBeforeFounding(uint32_t index) {
+  VirtualReplica& replica = *room_.at(index).replica;
+  if (!replica.running() || replica.node().term() != Term{0}) return;
+  room_.EndProcess(index, kSecond);
+  replica.disk().Replace();
+  coverage_.Hit(Rare::kFounderDiskLost);
+}
+
+void World::StartForeignReplica(const ForeignReplica::Options& options, VirtualTime duration) {
+  room_.EndProcess(static_cast<uint32_t>(options.id) - 1, duration);
+  room_.of(options.id).runs_foreign_replica = true;
+  if (foreign_.empty()) agenda_.After(kTickTime, EventKind::kForeignTick);
+  foreign_.try_emplace(options.id, options, mail_, checks_);
+  foreign_until_ = agenda_.now() + duration;
+}
+
+// Replicas on empty disks hear only each other's campaigns, and refusals. The group must not come
+// to rely on them, because their votes and entries vanish with the fault.
+void World::DeliverToForeignReplica(Message& message) {
+  const auto found = foreign_.find(message.to);
+  if (found == foreign_.end()) return;
+  const bool is_election = message.type <= MessageType::kVoteReply;
+  const bool is_of_empty = foreign_.contains(message.from) && message.log.index == LogIndex{0};
+  if (!found->second.is_empty() || (is_election && (is_of_empty || message.reject)))
+    found->second.Deliver(message);
+}
+
+void World::TickForeignReplicas() {
   if (!healed_ && agenda_.now() < foreign_until_) {
-    foreign_->Tick();
+    for (auto& [id, replica] : foreign_) {
+      replica.Tick();
+      if (replica.is_held()) coverage_.Hit(Rare::kEmptyMajorityHeld);
+    }
     return agenda_.After(kTickTime, EventKind::kForeignTick);
   }
-  room_.of(foreign_->id()).runs_foreign_replica = false;
-  agenda_.After(0, EventKind::kRestart, static_cast<uint32_t>(foreign_->id()) - 1);
-  foreign_.reset();
+  for (const auto& [id, replica] : foreign_) {
+    room_.of(id).runs_foreign_replica = false;
+    agenda_.After(0, EventKind::kRestart, static_cast<uint32_t>(id) - 1);
+  }
+  foreign_.clear();
 }
 
 // Its owner may destroy it now. It can have been added again, but the group must not rely on it.
@@ -629,6 +679,11 @@ bool HasDatabases(const WorldOptions& options) {
          options.seed % kSeedsPerBlock < kDatabaseSeedsPerBlock;
 }
 
+bool AwaitsAllFounders(const WorldOptions& options) {
+  return options.seed >= kFirstDatabaseSeed && !HasUnmarkedFounders(options) &&
+         memory::SplitMix(options.seed ^ 0x6177616974).Below(3) != 0;
+}
+
 uint64_t DatabaseSeed(uint64_t number) {
   return kFirstDatabaseSeed + (number / kDatabaseSeedsPerBlock * kSeedsPerBlock) +
          (number % kDatabaseSeedsPerBlock);
@@ -640,7 +695,8 @@ std::vector<Fault> WorldFaults(const WorldOptions& options) {
                      .clients = kSimulatedClients,
                      .until = options.chaos,
                      .good_clocks = ElectionsOf(options).lease.enabled,
-                     .has_databases = HasDatabases(options)});
+                     .has_databases = HasDatabases(options),
+                     .awaited_founders = AwaitsAllFounders(options) ? VotersOf(options) : 0});
 }
 
 WorldResult RunWorld(const WorldOptions& options) {

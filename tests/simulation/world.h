@@ -46,6 +46,11 @@ bool HasDatabases(const WorldOptions& options);
 // Enumerates those seeds, from 0.
 uint64_t DatabaseSeed(uint64_t number);
 
+// Whether the first election needs all founders, and empty replicas ask the founders about
+// strangers. So it is in half of the seeds from 256 on. The others cover groups that older releases
+// founded.
+bool AwaitsAllFounders(const WorldOptions& options);
+
 // The schedule of a seed.
 std::vector<Fault> WorldFaults(const WorldOptions& options);
 
