@@ -138,7 +138,6 @@ TEST(LastTextTest, PassesTheChecker) {
       .create = create,
       .next_request = [](auto& random,
                          auto /*level*/) { return absl::StrCat("text ", random.Below(10)); },
-      .runs = 10,
   });
   EXPECT_EQ(status, absl::OkStatus());
 }

@@ -128,7 +128,6 @@ TEST(CounterTest, PassesTheChecker) {
   const absl::Status status = raft::CheckStateMachine({
       .create = create,
       .next_request = [](auto& random, auto /*level*/) { return absl::StrCat(random.Below(10)); },
-      .runs = 10,
   });
   EXPECT_EQ(status, absl::OkStatus());
 }

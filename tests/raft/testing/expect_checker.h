@@ -20,6 +20,7 @@ inline std::vector<absl::Status> CheckWithEachSeed(CheckerOptions options,
                                                    uint64_t seeds = kSeeds) {
   std::vector<absl::Status> results;
   options.replay_delay = absl::ZeroDuration();
+  options.runs = 1;  // each seed must suffice alone
   for (uint64_t i = 0; i < seeds; ++i) {
     options.seed = TestSeed() * kSeeds + i;
     results.push_back(CheckStateMachine(options));

@@ -146,18 +146,19 @@ TEST(CheckerRunsTest, RefusesNoRuns) {
   EXPECT_EQ(CheckStateMachine(options), absl::InvalidArgumentError("runs: want > 0, got 0"));
 }
 
-TEST(CheckerRunsTest, MakesOneRunByDefaultAndEachFurtherOneWithTheNextSeed) {
+TEST(CheckerRunsTest, MakesTenRunsByDefaultEachWithTheNextSeed) {
   CheckerOptions options = GuestOptions(GuestBug::kNone, Reads::kNone);
   std::vector<uint64_t> drawn;
   options.next_request = [&drawn](memory::SplitMix& random, FeatureLevel /*level*/) {
     return absl::StrCat("+g", drawn.emplace_back(random.Next()) % 5);
   };
-  for (options.seed = 7; options.seed < 10; ++options.seed) {
-    ASSERT_EQ(CheckStateMachine(options), absl::OkStatus());
+  CheckerOptions single = options;
+  single.runs = 1;
+  for (single.seed = 7; single.seed < 17; ++single.seed) {
+    ASSERT_EQ(CheckStateMachine(single), absl::OkStatus());
   }
   const std::vector<uint64_t> one_by_one = std::exchange(drawn, {});
   options.seed = 7;
-  options.runs = 3;
   ASSERT_EQ(CheckStateMachine(options), absl::OkStatus());
   EXPECT_EQ(drawn, one_by_one);
 }
@@ -169,6 +170,7 @@ TEST(CheckerRunsTest, StopsAtTheFirstFailureAndNamesItsSeed) {
     ++created;
     return create();
   };
+  options.runs = 1;
   ASSERT_EQ(CheckStateMachine(options), absl::OkStatus());
   const int in_first_run = std::exchange(created, 0);
   options.create = [&created, in_first_run] {

@@ -52,7 +52,8 @@ TEST(CheckedServiceTest, PassesTheChecker) {
                                        .next_request = next_request,
                                        .seed = seed,
                                        .config = {.async_planning = true},
-                                       .replay_delay = absl::Seconds(seed == TestSeed() ? 1 : 0)}),
+                                       .replay_delay = absl::Seconds(seed == TestSeed() ? 1 : 0),
+                                       .runs = 1}),
               absl::OkStatus());
   }
 }
