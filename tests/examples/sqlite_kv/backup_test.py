@@ -240,6 +240,33 @@ class BackupTest(GroupTest):
         file.write_bytes(content[:key] + b"key4" + content[key + 4:])  # only in the index, so every row still reads
         self.check_restore_fails(file, self.directory / "target", "is damaged")
 
+    @unittest.skipUnless(ENGINE == "rocksdb", "its backup is a directory")
+    def test_backup_with_a_truncated_file_is_refused(self) -> None:
+        replica = self.start(1)
+        for keys in (1, 2, 3):  # each restart flushes a table, which adds to the MANIFEST
+            self.fill(keys)
+            replica.kill()
+            replica.start()
+        backup = self.back_up(replica)
+        files = [file for file in backup.rglob("*") if file.is_file() and file.stat().st_size > 0]
+        self.assertTrue(any(file.name.startswith("MANIFEST") for file in files), files)
+        for file in files:
+            content = file.read_bytes()
+            for size in (0, len(content) // 2):
+                with self.subTest(file=file.name, size=size):
+                    file.write_bytes(content[:size])
+                    self.check_restore_fails(backup, self.directory / "target", "is damaged")
+            file.write_bytes(content)
+        self.replace_group(backup, cluster=2)
+        self.assertEqual(self.insist("get key3"), "ok v")
+
+    @sqlite_only
+    def test_import_of_utf16_names_the_encoding(self) -> None:
+        file = self.directory / "import.sqlite"
+        with contextlib.closing(sqlite3.connect(file)) as database:
+            database.executescript("PRAGMA encoding = 'UTF-16'; CREATE TABLE settings (name, value);")
+        self.check_restore_fails(file, self.directory / "target", "encoding is UTF-16")
+
     @sqlite_only
     def test_import_as_in_the_manual(self) -> None:
         script = re.search(r"```sql\n(.*?)```", Path("docs/checkpoints.md").read_text(), re.DOTALL)[1]
