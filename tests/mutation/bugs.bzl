@@ -1792,4 +1792,43 @@ BUGS = [
             ),
         ],
     ),
+    _bug(
+        "kO1MajorityFounds",
+        "a majority of empty logs wins the first election",
+        tests = [
+            "FoundingTest.FirstElectionWaitsForAllVotersAndSurvivesACrashAtAnyStep",
+            "FoundingWorldTest.EmptyMajorityFoundsNoSecondGroup",
+        ],
+        edits = [
+            (
+                "raft/core:election.cc",
+                "if (AwaitsFounders() && !std::ranges::all_of(",
+                "if (!BUG && AwaitsFounders() && !std::ranges::all_of(",
+            ),
+        ],
+    ),
+    _bug(
+        "kO2IgnoresRivalRestore",
+        "a restored replica campaigns although a peer has another origin",
+        tests = ["PeerOriginTest.OfRestoresThatStartInTurnOnlyTheFirstWrites"],
+        edits = [
+            (
+                "raft/runtime:replica/origin_check.cc",
+                "if (!origins_.contains(message.from)) return false;",
+                "if (BUG || !origins_.contains(message.from)) return false;",
+            ),
+        ],
+    ),
+    _bug(
+        "kO3FollowsAnyStranger",
+        "an empty replica follows a leader that its peers contradict",
+        tests = ["PeerOriginTest.LeaderOfAnotherGroupCannotClaimAJoiner"],
+        edits = [
+            (
+                "raft/runtime:replica/origin_check.cc",
+                "return !is_contradicted;",
+                "return BUG || !is_contradicted;",
+            ),
+        ],
+    ),
 ]

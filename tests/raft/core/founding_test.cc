@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "memory_optimization/split_mix.h"
 #include "tests/raft/core/driven_node.h"
@@ -133,6 +134,38 @@ TEST_F(FoundingTest, MarkBecomesTheIdentity) {
   group_.Start(kC);
   Pass(group_);
   EXPECT_EQ(group_.node(kC).identity(), mark);
+}
+
+TEST_F(FoundingTest, FirstElectionWaitsForAllVotersAndSurvivesACrashAtAnyStep) {
+  for (uint64_t seed = 1; seed <= 1500 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(testing::Message() << "seed " << seed);
+    memory::SplitMix random(seed);
+    RawNodeConfig config = Config(seed);
+    config.pre_vote = config.check_quorum = seed % 2 == 0;
+    ReplicaGroup group(config, Voters(3 + (2 * (seed % 3))));
+    group.AllowRejections();
+    const auto await_all = [&] {
+      for (const ReplicaId id : group.ids()) group.node(id).SetAwaitsAllFounders(true);
+    };
+    await_all();
+    group.Crash(kC, 0);
+    Pass(group, 50);
+    ASSERT_EQ(group.leader(), kNoReplica);
+    ASSERT_EQ(group.node(kA).GetStatus().awaited_founders, std::vector{kC});
+    group.Start(kC);
+    for (int step = 0; step < 400; ++step) {
+      await_all();
+      Disturb(group, random);
+    }
+    await_all();
+    for (const ReplicaId id : group.ids()) group.FinishWork(id);
+    Pass(group, 100);
+    ASSERT_NE(group.leader(), kNoReplica);
+    for (const ReplicaId id : group.ids()) {
+      EXPECT_NE(group.node(id).identity(), kNoIdentity);
+      EXPECT_TRUE(group.node(id).GetStatus().awaited_founders.empty());
+    }
+  }
 }
 
 TEST_F(FoundingTest, RivalFoundersAgreeOnOneMark) {

@@ -33,9 +33,11 @@ class SuccessionTest : public testing::Test, private Transport {
   void Start() {
     for (uint64_t id = 1; id <= 3; ++id) {
       Member& member = members_[id];
-      member.node = std::make_unique<DrivenNode>(
-          RawNodeConfig{.cluster = ClusterId{1}, .id = ReplicaId{id}, .priority = member.priority},
-          FirstOf(3));
+      member.node = std::make_unique<DrivenNode>(RawNodeConfig{.cluster = ClusterId{1},
+                                                               .id = ReplicaId{id},
+                                                               .incarnation = 1,
+                                                               .priority = member.priority},
+                                                 FirstOf(3));
       member.succession = std::make_unique<Succession>(
           config_, Node(id), static_cast<Transport&>(*this),
           Succession::Options{.spare_bytes = [&member] { return member.spare_bytes; }});

@@ -43,7 +43,6 @@ TEST_F(TieBreakerTest, CampaignsLast) {
   EXPECT_EQ(group_.Status(3).counters.elections, 0U);
 }
 
-// With priority 0, no replica would lead.
 TEST_F(TieBreakerTest, LeadsWhenOnlyItHasTheNewestEntryAndThenHandsOver) {
   group_.Kill(2);
   group_.Write(1);

@@ -27,6 +27,7 @@ TEST_F(GroupLifecycleTest, RecreatedGroupRejectsAStaleReplica) {
     std::filesystem::remove_all(absl::StrCat(directory_.path(), "/catalog", host));
     Restart(host);
   }
+  config_.voters.pop_back();  // the first election would wait for the stale replica
   Found({1, 2});
   for (const uint64_t host : {1, 2}) Restart(host);
   for (const uint64_t host : {2, 3}) ASSERT_EQ(Reopen(host), Code::kOk);

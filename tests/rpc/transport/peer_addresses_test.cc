@@ -109,6 +109,16 @@ TEST(PeerAddressesTest, NonsenseIsNotLearned) {
   EXPECT_TRUE(addresses.Learn(kFour, "z:4"));
 }
 
+TEST(PeerAddressesTest, OnlyASoleMemberHasLinksToConfiguredNonMembers) {
+  PeerAddresses alone = Given();
+  alone.SetMembers({.voters = {kSelf}});
+  EXPECT_EQ(alone.Wanted(), (Peers{{kTwo, {.address = "b:2", .is_stranger = true}},
+                                   {kThree, {.address = "c:3", .is_stranger = true}}}));
+  PeerAddresses grown = Given();
+  grown.SetMembers({.voters = {kSelf}, .learners = {kTwo}});
+  EXPECT_EQ(grown.Wanted(), (Peers{{kTwo, {"b:2"}}}));
+}
+
 TEST(PeerAddressesTest, StrangersAreBounded) {
   PeerAddresses addresses = Given();
   addresses.SetMembers({.voters = {kSelf, kTwo}});
@@ -117,7 +127,7 @@ TEST(PeerAddressesTest, StrangersAreBounded) {
   }
   EXPECT_FALSE(addresses.Learn(ReplicaId{99}, "s:1"));
   EXPECT_TRUE(addresses.Learn(ReplicaId{100}, "s:2"));  // one that is known may move
-  addresses.SetMembers({.voters = {kSelf}});            // no room to remember the second
+  addresses.SetMembers({.voters = {kSelf, kFour}});     // no room to remember the second
   EXPECT_EQ(addresses.Wanted().size(), PeerAddresses::kMaxStrangers);
   addresses.SetMembers({.voters = {kSelf, ReplicaId{99}}});
   EXPECT_TRUE(addresses.Learn(ReplicaId{99}, "s:1"));  // members always find room

@@ -122,6 +122,7 @@ TEST_F(RaftServerTest, DestructorEndsPendingProposalsWithoutAQuorum) {
     }
     std::atomic<int> ends = 0;
   } listener;
+  peers_.erase(raft::ReplicaId{3});
   for (const uint64_t id : {1, 2}) Start(Options(id));
   const uint64_t leader = Commit();
   members_.erase(3 - leader);
@@ -180,6 +181,8 @@ TEST_F(RaftServerTest, FailedStartLeavesNoFilesAndFreesThePort) {
 
 TEST_F(RaftServerTest, GrpcTransportCommitsOverMutualTls) {
   const TestAuthority authority(directory_.path(), "authority");
+  const RaftServerOptions third = Options(3);
+  peers_.erase(third.id);
   for (const uint64_t id : {1, 2}) {
     ServerTls tls = {.mode = TlsMode::kOnly,
                      .files = authority.Issue(absl::StrCat("replica", id), "IP:127.0.0.1"),
@@ -191,8 +194,7 @@ TEST_F(RaftServerTest, GrpcTransportCommitsOverMutualTls) {
   EXPECT_GE(Read(3 - Commit()), 1);
   RequestCounter state;
   EXPECT_TRUE(absl::IsInvalidArgument(
-      RaftServer::Start<GrpcTransport>(Options(3), state, {.tls = {.mode = TlsMode::kOnly}})
-          .status()));
+      RaftServer::Start<GrpcTransport>(third, state, {.tls = {.mode = TlsMode::kOnly}}).status()));
 }
 
 }  // namespace
