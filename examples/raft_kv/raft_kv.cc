@@ -42,10 +42,8 @@ class KeyValueMap final : public raft::StringStateMachine {
     const Reply before = Read(request.key());
     const bool as_expected =
         before.has_result() == request.has_expected() && before.result() == request.expected();
-    if (request.kind() == Request::WRITE || as_expected) {
-      const std::lock_guard lock(mutex_);
-      map_[request.key()] = request.value();
-    }
+    const std::lock_guard lock(mutex_);
+    if (request.kind() == Request::WRITE || as_expected) map_[request.key()] = request.value();
     return before.SerializeAsString();
   }
 
@@ -124,7 +122,6 @@ class KeyValueReplica final : public KeyValue::Service, raft::LeadershipListener
     if (!status.ok()) reply->set_end(absl::IsUnknown(status) ? Reply::UNKNOWN : Reply::REFUSED);
     return grpc::Status::OK;
   }
-
   raft::Replica& replica() { return on_disk_->replica(); }
 
  private:
@@ -188,17 +185,15 @@ int main(int argc, char** argv) {
   app.add_option("--clients", flags.clients, "HOST:PORT of each replica here")->required();
   app.add_option("--id", flags.id, "The replica that is here, if one is");
   app.add_option("--peers", flags.peers, "HOST:PORT of replica 1, replica 2, and so on");
-  app.add_flag("--trusted-network", flags.trusted_network,
-               "Listen beyond loopback without TLS. Only replicas may be able to reach the port");
+  app.add_flag("--trusted-network", flags.trusted_network, "Allow --peers beyond loopback");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {  // CLI11 throws also when it was asked for help
     return app.exit(error) == 0 ? 0 : 2;
   }
-  const auto serve = flags.network == "local" ? example::ServeAll
-                     : flags.network == "tcp" ? example::ServeOne<rpc::TcpTransport>
-                                              : example::ServeOne<rpc::GrpcTransport>;
-  const absl::Status served = serve(flags, stop);
+  const auto serve_one = flags.network == "tcp" ? example::ServeOne<rpc::TcpTransport>
+                                                : example::ServeOne<rpc::GrpcTransport>;
+  const auto served = (flags.network == "local" ? example::ServeAll : serve_one)(flags, stop);
   if (!served.ok()) LOG(ERROR) << served.message();
   return served.ok() ? 0 : absl::IsInvalidArgument(served) ? 2 : 1;
 }
