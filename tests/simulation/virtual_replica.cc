@@ -461,6 +461,7 @@ void VirtualReplica::Outlet::SendFrame(ReplicaId to, absl::string_view frame) {
 std::vector<ReplicaId> VirtualReplica::Outlet::ListConfiguredPeers() const {
   std::vector<ReplicaId> peers = replica_.options_.founders;
   std::erase(peers, replica_.id());
+  peers.resize((peers.size() + 1) / 2);  // so that the leader is often a stranger
   return peers;
 }
 

@@ -113,7 +113,7 @@ struct VirtualReplicaOptions {
   std::optional<uint64_t> max_catch_up_bytes = std::nullopt;
   bool tie_breaker = false;
   ForwardingChecks* forwarding_checks = nullptr;  // not null: ReplicaConfig::forwards_proposals
-  // Not empty: the first election needs all founders, and these are its configured peers.
+  // Not empty: the first election needs all founders, and half of these are its configured peers.
   std::vector<ReplicaId> founders = {};
 };
 
