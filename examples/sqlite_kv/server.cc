@@ -161,8 +161,7 @@ std::string Server::AddMember(absl::string_view arguments) {
   const raft::ReplicaId id{value};
   const raft::NodeStatus node = replica().Status().node;
   for (const raft::PeerStatus& peer : node.peers) {
-    // The refusal of ChangeMembersAndWait has the same code as that of a follower, which is
-    // retried.
+    // ChangeMembersAndWait refuses this too, but with a code that also means "retry at the leader".
     if (peer.id == id && peer.lost_data) {
       return "error: that member has lost its data; add one with a new ID, and remove this one";
     }

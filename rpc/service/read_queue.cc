@@ -8,7 +8,6 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/object_pool.h"
-#include "rpc/service/hop_status.h"
 #include "rpc/service/placement_answers.h"
 #include "rpc/status/error_status.h"
 
@@ -63,11 +62,9 @@ class ReadQueue::Read final : public raft::ReadListener {
     ServerCall& call = *call_;
     const Task task = task_;
     const bool is_confirmed = end_ == raft::ReadEnd::kReady;
-    const raft::Replica& replica = queue_->replica_;
     Release();
     if (call.context().is_cancelled()) return call.Finish(grpc::Status::CANCELLED);
-    if (is_confirmed) return task.run(task.captures.data());
-    call.Finish(WithAwaitedFounders(UnconfirmedReadStatus(), replica.awaited_founders()));
+    is_confirmed ? task.run(task.captures.data()) : call.Finish(UnconfirmedReadStatus());
   }
 
   void Release() {

@@ -35,9 +35,8 @@ class EmptyReplicasTest(ClusterTest):
         eventually(lambda: all(self.awaited_by(address) == [3] for address in self.addresses[:2]))
 
         self.assertNotIn("quorum of voters", self.ctl("cluster health", WAIT, code=1))
-        for method, request in (("DeleteVm", v1.DeleteVmRequest(name="v")), ("GetVm", v1.GetVmRequest(name="v"))):
-            with self.assertRaisesRegex(grpc.RpcError, "waits for the initial voters"):
-                self.call(self.addresses[0], f"Placement/{method}", request, v1.DeleteVmResponse)
+        with self.assertRaisesRegex(grpc.RpcError, "waits for the initial voters"):
+            self.call(self.addresses[0], "Placement/DeleteVm", v1.DeleteVmRequest(name="v"), v1.DeleteVmResponse)
 
         for address, command in commands.items():
             self.restart(address, command)
