@@ -2,15 +2,14 @@
 
 #include <glog/logging.h>
 
-#include <cstdint>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
 #include "raft/core/founding.h"
 #include "raft/core/message_check.h"
 #include "raft/runtime/replica/peer_note.h"
+#include "raft/runtime/replica/rival_marker.h"
 
 namespace blixard::raft {
 namespace {
@@ -46,10 +45,7 @@ bool OriginCheck::AdmitsWhileRestored(const Message& message) {
   if (CheckIdentity(node_.origin(), message).ok())
     return !IsPeerNote(message) || message.from > node_.id();
   if (!origins_.contains(message.from)) return false;
-  failure_.Update(absl::FailedPreconditionError(absl::StrCat(
-      "this replica was restored, but replica ", static_cast<uint64_t>(message.from),
-      " belongs to another group with the same cluster ID. Restore on one machine only, and add "
-      "the others with empty directories and databases")));
+  failure_.Update(RivalError(message.from));
   return false;
 }
 

@@ -10,6 +10,7 @@
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/configuration_codec.h"
 #include "raft/runtime/replica/log_marker.h"
+#include "raft/runtime/replica/rival_marker.h"
 #include "raft/runtime/replica/running_replica.h"
 #include "raft/runtime/replica/session_record.h"
 #include "raft/runtime/replica/shortage.h"
@@ -104,20 +105,21 @@ absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> ReplicaOnDisk::Make(
   }
   if (!log.ok()) return log.status();
   made->wal_ = std::move(log->wal);
+  const std::string log_directory = LogOptions(config, disk).directory;
+  if (absl::Status alone = CheckHasNoRival(made->files_, log_directory); !alone.ok()) return alone;
   if (snapshot_files == nullptr) snapshot_files = &made->files_;
   auto snapshots = OpenSnapshots(*snapshot_files, config, disk, shared != nullptr);
   if (!snapshots.ok()) return snapshots.status();
   made->snapshots_ = *std::move(snapshots);
   const SessionUse sessions = {
-      .directory = LogOptions(config, disk).directory,
+      .directory = log_directory,
       .has_sessions = parts.state_machine.AsSessions() != nullptr,
       .has_snapshot = made->snapshots_->newest().value_or(SnapshotMeta{}).last.index > LogIndex{0}};
   if (absl::Status same = CheckSessionRecord(made->files_, sessions, log->recovered); !same.ok())
     return same;
   absl::StatusOr<std::vector<ReplicaId>> voters = config.voters;
   if (!made->snapshots_->newest().has_value()) {
-    voters = ResolveInitialVoters(made->files_, LogOptions(config, disk).directory, log->recovered,
-                                  config.voters);
+    voters = ResolveInitialVoters(made->files_, log_directory, log->recovered, config.voters);
   }
   if (!voters.ok()) return voters.status();
   if (parts.planner == nullptr) made->default_planner_ = MakeDefaultPlanner(parts.state_machine);
@@ -131,8 +133,14 @@ absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> ReplicaOnDisk::Make(
   ReplicaConfig configured = config;
   // MemberWarnings would object to voters that a MultiRaft has taken from its catalog.
   if (shared != nullptr) configured.voters.clear();
+  auto record_and_report = [&files = made->files_, log_directory,
+                            report = std::move(on_failure)](const absl::Status& failure) {
+    const absl::Status recorded = RecordRival(files, log_directory, failure);
+    LOG_IF(ERROR, !recorded.ok()) << recorded;
+    if (report) report(failure);
+  };
   auto replica = RunningReplica::Make(configured, all, std::move(log->recovered),
-                                      std::move(on_failure), shared, &*voters);
+                                      std::move(record_and_report), shared, &*voters);
   if (!replica.ok()) return replica.status();
   made->replica_ = *std::move(replica);
   if (absl::Status noted = WriteSessionRecord(made->files_, sessions); !noted.ok()) return noted;

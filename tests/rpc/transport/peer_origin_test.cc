@@ -92,12 +92,32 @@ TEST_F(PeerOriginTest, OfRestoresThatStartInTurnOnlyTheFirstWrites) {
   for (const uint64_t id : {1, 2, 3}) Restore(id);
   Start(2);
   Write({2});
-  for (const uint64_t id : {1, 3, 1}) {  // a restart does not get past the check
+  for (const uint64_t id : {1, 3}) {
     BePatient(id);
     Start(id);
     ExpectStopsAsRival(id);
   }
   Write({2});
+}
+
+TEST_F(PeerOriginTest, RestoreThatHasFoundARivalDoesNotStartAgain) {
+  for (const uint64_t id : {1, 2}) Restore(id);
+  Start(2);
+  Write({2});
+  BePatient(1);
+  Start(1);
+  ExpectStopsAsRival(1);
+  EXPECT_FALSE(TryStart(1).ok());
+  Stop(2);
+  const absl::Status refused = TryStart(1);
+  EXPECT_EQ(refused.code(), absl::StatusCode::kFailedPrecondition);
+  EXPECT_THAT(std::string(refused.message()), testing::HasSubstr("Restore on one machine only"));
+
+  Start(2);
+  LoseDisk(1);
+  Join(1, {1, 2, 3});
+  Change({2}, kAddLearner, 1);
+  Await([&] { return count(1) > 5; });
 }
 
 TEST_F(PeerOriginTest, RestoreStopsBesideARivalThatHasGrown) {

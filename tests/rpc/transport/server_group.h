@@ -2,6 +2,7 @@
 #ifndef BLIXARD_TESTS_RPC_TRANSPORT_SERVER_GROUP_H_
 #define BLIXARD_TESTS_RPC_TRANSPORT_SERVER_GROUP_H_
 
+#include <glog/logging.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -60,13 +61,18 @@ class ServerGroupTest : public testing::Test {
 
   void Stop(uint64_t id) { machines_.at(id).server = nullptr; }
   void Start(uint64_t id, const Ids& peers = {1, 2, 3}) {
+    CHECK_EQ(TryStart(id, peers), absl::OkStatus());
+  }
+  absl::Status TryStart(uint64_t id, const Ids& peers = {1, 2, 3}) {
     Stop(id);
     Machine& machine = machines_.at(id);
     machine.options.peers.clear();
     for (const uint64_t peer : peers)
       machine.options.peers[raft::ReplicaId{peer}] = addresses_.at(peer);
     machine.state = std::make_unique<raft::DurableCounter>(machine.database);
-    machine.server = RaftServer::Start(machine.options, *machine.state).value();
+    auto server = RaftServer::Start(machine.options, *machine.state);
+    if (server.ok()) machine.server = *std::move(server);
+    return server.status();
   }
   void Join(uint64_t id, const Ids& peers) {
     options(id).join = true;
