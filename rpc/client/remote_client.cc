@@ -229,10 +229,12 @@ absl::Duration RemoteClient::Call::AttemptTimeout() const {
 }
 
 // Sends the request only if the cluster has its level. A stale read needs no quorum, but a level
-// that is too low may be that of a replica which lags.
+// that is too low may be that of a replica which lags or has never had a leader.
 void RemoteClient::Call::CheckServer() {
+  needs_current_level_ |= is_level_too_low_;
   const auto probe = std::make_shared<LevelProbe>(
-      AttemptTimeout(), is_level_too_low_ ? v1::CONSISTENCY_LINEARIZABLE : v1::CONSISTENCY_STALE);
+      AttemptTimeout(),
+      needs_current_level_ ? v1::CONSISTENCY_LINEARIZABLE : v1::CONSISTENCY_STALE);
   endpoint_->stub->async()->GetFeatureLevel(
       probe->context.get(), &probe->request, &probe->response,
       [this, probe](const grpc::Status& status) {

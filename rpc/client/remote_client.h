@@ -107,7 +107,8 @@ class RemoteClient::Call {
 
   RemoteClient& client_;
   Options options_;
-  bool is_level_too_low_ = false;
+  bool is_level_too_low_ = false;  // by the last answer
+  bool needs_current_level_ = false;
   absl::Duration limit_;
   SteadyTime give_up_at_;
   int attempts_ = 0;
