@@ -25,7 +25,7 @@ class LeveledReplica final : public grpc::CallbackGenericService {
  public:
   std::atomic<uint32_t> level = rpc::kOldestClusterLevel - 1;
   std::atomic<int> registrations = 0;
-  std::atomic<int> other_calls = 0;  // outside the node API
+  std::atomic<int> other_calls = 0;  // that the node role does not allow
 
  private:
   // Deletes itself.
@@ -48,7 +48,8 @@ class LeveledReplica final : public grpc::CallbackGenericService {
 
   std::string Answer(const std::string& method) {
     if (method.ends_with("/RegisterHost")) ++registrations;
-    if (!method.starts_with("/blixard.v1.Nodes/")) ++other_calls;
+    if (!method.starts_with("/blixard.v1.Nodes/") && !method.ends_with("/ListMembers"))
+      ++other_calls;
     if (!method.ends_with("/ListAssignments")) return "";
     v1::ListAssignmentsResponse response;
     response.set_version(level);
