@@ -144,8 +144,8 @@ fs::path Instance::directory() const { return root_ / std::to_string(number_); }
 absl::Status Instance::OpenDatabase() {
   rocksdb::Options options;
   options.create_if_missing = true;
-  options.max_open_files =
-      256;  // by default every table stays open, beyond the usual limit of 1,024
+  // By default every table stays open, beyond the usual limit of 1,024 descriptors.
+  options.max_open_files = 256;
   rocksdb::DB* db = nullptr;
   const absl::Status opened = Check(rocksdb::DB::Open(options, directory(), &db));
   db_.reset(db);

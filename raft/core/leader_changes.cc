@@ -19,9 +19,6 @@ absl::Status LostDataError(ReplicaId id) {
                    "directory under a new ID"));
 }
 
-}  // namespace
-namespace {
-
 // By what makes this life of this replica unlike all others.
 GroupIdentity DrawIdentity(const RawNodeConfig& config) {
   memory::SplitMix random(config.incarnation ^ config.OwnSeed());
