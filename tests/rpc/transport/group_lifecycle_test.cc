@@ -132,7 +132,9 @@ TEST_F(GroupLifecycleTest, StopHandsOverAllGroups) {
 TEST_F(GroupLifecycleTest, BalanceSpreadsLeadersAmongTheHighestPriority) {
   options_.balance_leaders = true;
   StartAll(3);
-  for (const uint64_t host : {1, 2}) AddThirty(host);
+  for (const uint64_t host : {1, 2, 3}) AddThirty(host);
+  Await([&] { return CountLeaders(1) == 10 && CountLeaders(2) == 10 && CountLeaders(3) == 10; });
+  Restart(3);
   Await([&] { return CountLeaders(1) == 15 && CountLeaders(2) == 15; });
   AddThirty(3);
   Await([&] { return CountLeaders(1) == 10 && CountLeaders(2) == 10 && CountLeaders(3) == 10; });
@@ -166,7 +168,7 @@ TEST_F(GroupLifecycleTest, VotersCanBeCorrectedOnlyWhileTheLogIsEmpty) {
   ASSERT_EQ(Add(1), Code::kOk);
   Restart(1);
   config_.voters = founders;
-  Found({1, 3});
+  Found({1, 2, 3});
   Restart(1);
   config_.voters.resize(1);
   ASSERT_EQ(Add(1), Code::kOk);
