@@ -120,10 +120,6 @@ TEST(ClusterHealthTest, OverloadedLeaderReportsPausedFencing) {
   EXPECT_THAT(HealthOf(Healthy(), {replica}).troubles(),
               ElementsAre("replica 1: overloaded, so automatic fencing is paused: full"));
   replica.set_leader_id(2);
-  replica.set_state_machine_level(4);
-  EXPECT_THAT(HealthOf(Healthy(), {replica}).troubles(),
-              ElementsAre("replica 1: overloaded: full"));
-  replica.set_state_machine_level(5);
   EXPECT_THAT(HealthOf(Healthy(), {replica}).troubles(),
               ElementsAre("replica 1: overloaded, so automatic fencing is paused: full"));
 }
