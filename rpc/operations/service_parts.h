@@ -4,13 +4,10 @@
 
 #include <grpcpp/grpcpp.h>
 
-#include <functional>
-
 #include "raft/runtime/replica.h"
 #include "rpc/service/admission.h"
 #include "rpc/service/forwarder.h"
 #include "rpc/service/placement_calls.h"
-#include "rpc/service/read_queue.h"
 #include "rpc/service/request_gate.h"
 #include "rpc/service/self_check.h"
 #include "scheduler/replicated/leader/placement_planner.h"
@@ -26,9 +23,6 @@ struct ServiceParts {
   const SelfCheck& self_check;
 
   RequestGate gate() const { return {admission, forwarder}; }
-  ReadQueue::Confirm confirm_read() const {
-    return std::bind_front(&raft::Replica::Read, &replica);
-  }
 };
 
 }  // namespace blixard::rpc

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "raft/runtime/replica.h"
 #include "rpc/server/handler.h"
 #include "rpc/service/placement_answers.h"
 #include "rpc/service/placement_questions.h"
@@ -20,13 +21,13 @@ namespace blixard::rpc {
 inline constexpr size_t kMaxWaitingReads = 16'384;
 inline constexpr size_t kMaxWaitingQueries = 192;
 
-// Thread-safe. `planner` outlives it, and it outlives every call.
+// Thread-safe. `replica` and `planner` outlive it, and it outlives every call.
 class PlacementReads {
  public:
-  PlacementReads(const ReadQueue::Confirm& confirm, const scheduler::PlacementPlanner& planner)
+  PlacementReads(raft::Replica& replica, const scheduler::PlacementPlanner& planner)
       : planner_(planner),
-        reads_(confirm, kMaxWaitingReads),
-        queries_(confirm, kMaxWaitingQueries) {}
+        reads_(replica, kMaxWaitingReads),
+        queries_(replica, kMaxWaitingQueries) {}
 
   // Validates `request`, fills in `response` and finishes `call` exactly once. What-if queries have
   // their own queue, so that they delay no other read.

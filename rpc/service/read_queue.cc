@@ -2,12 +2,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/object_pool.h"
+#include "raft/runtime/read_listener.h"
+#include "rpc/service/hop_status.h"
 #include "rpc/service/placement_answers.h"
 #include "rpc/status/error_status.h"
 
@@ -16,10 +17,11 @@ namespace {
 
 constexpr size_t kPooledReads = 16'384;
 
-grpc::Status UnconfirmedReadStatus() {
-  return NotExecutedStatus(
+grpc::Status UnconfirmedReadStatus(const raft::Replica& replica) {
+  const grpc::Status refusal = NotExecutedStatus(
       "no leader confirmed the read in time, or this replica cannot catch up. Retry here or on "
       "another replica, or allow a stale read (--stale, CONSISTENCY_STALE)");
+  return WithAwaitedFounders(refusal, replica.awaited_founders());
 }
 
 grpc::Status RefusedReadStatus(const absl::Status& refused) {
@@ -61,10 +63,11 @@ class ReadQueue::Read final : public raft::ReadListener {
   void Serve() {
     ServerCall& call = *call_;
     const Task task = task_;
+    const raft::Replica& replica = queue_->replica_;
     const bool is_confirmed = end_ == raft::ReadEnd::kReady;
     Release();
     if (call.context().is_cancelled()) return call.Finish(grpc::Status::CANCELLED);
-    is_confirmed ? task.run(task.captures.data()) : call.Finish(UnconfirmedReadStatus());
+    is_confirmed ? task.run(task.captures.data()) : call.Finish(UnconfirmedReadStatus(replica));
   }
 
   void Release() {
@@ -85,8 +88,8 @@ class ReadQueue::Read final : public raft::ReadListener {
   raft::ReadEnd end_ = raft::ReadEnd::kRefused;
 };
 
-ReadQueue::ReadQueue(Confirm confirm, size_t limit)
-    : confirm_(std::move(confirm)),
+ReadQueue::ReadQueue(raft::Replica& replica, size_t limit)
+    : replica_(replica),
       limit_(limit),
       lane_(
           [](std::vector<Read*>& reads) {
@@ -109,7 +112,7 @@ void ReadQueue::Enqueue(ServerCall& call, v1::Consistency consistency, const Tas
   Read* const read = Read::Pool().Acquire().Detach();  // comes back in Release
   read->Expect(*this, call, task, cost);
   if (is_stale) return read->OnReadEnd(0, raft::ReadEnd::kReady, {});
-  if (const absl::Status asked = confirm_({.listener = read}); !asked.ok()) {
+  if (const absl::Status asked = replica_.Read({.listener = read}); !asked.ok()) {
     read->Release();
     call.Finish(RefusedReadStatus(asked));
   }

@@ -7,13 +7,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
-#include <functional>
 #include <mutex>
 #include <type_traits>
 #include <vector>
 
-#include "absl/status/status.h"
-#include "raft/runtime/read_listener.h"
+#include "raft/runtime/replica.h"
 #include "raft/runtime/replica/task_lane.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/server/handler.h"
@@ -23,16 +21,14 @@ namespace blixard::rpc {
 // Thread-safe. Destroy it only after every call has ended. It does not allocate in steady state.
 class ReadQueue {
  public:
-  using Confirm = std::function<absl::Status(const raft::ReadRequest&)>;  // Replica::Read
-
   enum class Cost : uint8_t {
     kLookup,  // microseconds, so a lone one is not worth waking a thread
     kScan,    // always runs on the queue's thread
   };
 
   // At most `limit` calls wait. Tenants are rejected at half of that, which leaves room for
-  // operators.
-  ReadQueue(Confirm confirm, size_t limit);
+  // operators. `replica` outlives the queue.
+  ReadQueue(raft::Replica& replica, size_t limit);
 
   // Either runs `serve`, which then owns the call, or finishes `call` with an error. `serve` may
   // capture a few pointers or references.
@@ -54,7 +50,7 @@ class ReadQueue {
 
   void Enqueue(ServerCall& call, v1::Consistency consistency, const Task& task, Cost cost);
 
-  const Confirm confirm_;
+  raft::Replica& replica_;
   const size_t limit_;
   std::atomic<size_t> waiting_{0};
   std::mutex mutex_;
