@@ -60,7 +60,7 @@ kill -STOP "$retired"
 kill -KILL "$replica"
 wait "$replica"
 expect 0 "with --hold" "$ctl" backup restore backup --to plain --peer "1=$BLIXARD_ENDPOINTS"
-expect 0 '"feature_level":7' "$ctl" backup restore backup --hold --to held --peer "1=$BLIXARD_ENDPOINTS" --output json
+expect 0 '"feature_level":8' "$ctl" backup restore backup --hold --to held --peer "1=$BLIXARD_ENDPOINTS" --output json
 start_replica held
 
 shows "blixardctl node fence retired" cluster problems

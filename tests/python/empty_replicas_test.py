@@ -35,7 +35,7 @@ class EmptyReplicasTest(ClusterTest):
         eventually(lambda: all(self.awaited_by(address) == [3] for address in self.addresses[:2]))
 
         self.assertNotIn("quorum of voters", self.ctl("cluster health", WAIT, code=1))
-        self.ctl("--timeout=3s vm delete v", "waits for the initial voters", code=3)
+        self.ctl("--timeout=8 vm delete v", "waits for the initial voters", code=3)
         with self.assertRaisesRegex(grpc.RpcError, "waits for the initial voters"):
             self.call(self.addresses[0], "Placement/DeleteVm", v1.DeleteVmRequest(name="v"), v1.DeleteVmResponse)
 

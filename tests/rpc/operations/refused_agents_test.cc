@@ -110,6 +110,29 @@ TEST_F(RefusedAgentsTest, EmptyReplicaSendsAgentsAwayAndPausesDetection) {
   EXPECT_TRUE(GetsListed(v1::Problem::DETECTION_PAUSED, "all nodes",
                          absl::StrCat("replica ", empty + 1, " answers")));
 
+  // A client stays with a replica that calls itself busy, so this one must send it away.
+  ClientOptions options = As("node:b");
+  options.endpoints = {ports_[empty].address(), ports_[leader_].address()};
+  TextClient(options).Do<v1::HeartbeatRequest>(Join("b"));
+  EXPECT_TRUE(GetsListed(v1::Problem::UNHEARD_NODE, "b", ""));
+  servers_[empty].reset();
+  EXPECT_TRUE(Reaches("b", v1::NodeStatus::FENCED));
+}
+
+TEST_F(RefusedAgentsTest, ReplicaWithAnOutdatedTokenFileCausesNoFence) {
+  SetTokenRole("node:a");
+  StartFencing();
+  operator_->Do<v1::UpdateSettingsRequest>("settings { lease_seconds: 600 }");
+  const std::string heartbeat = Join("a");
+  const size_t outdated = follower();
+  servers_[outdated].reset();
+  options_.id = raft::ReplicaId{outdated + 1};
+  options_.listen = ports_[outdated].address();
+  options_.data_directory = absl::StrCat(directory_.path(), "/", outdated);
+  options_.tls.tokens += ".outdated";
+  SetTokenRole("");
+  servers_[outdated] = ReplicaServer::Start(options_, nullptr).value();
+
   ClientOptions options = With(WithToken());
   options.endpoints = {ports_[outdated].address(), ports_[leader_].address()};
   EXPECT_EQ(TextClient(options).Code<v1::HeartbeatRequest>(heartbeat),
