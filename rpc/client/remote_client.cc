@@ -78,8 +78,7 @@ struct LevelProbe {
 };
 
 // A new or newly upgraded cluster rises to kOldestClusterLevel by itself, so that is worth a retry.
-grpc::Status LevelRefusal(uint32_t needed, const v1::GetFeatureLevelResponse& cluster) {
-  const uint32_t level = cluster.feature_level();
+grpc::Status LevelRefusal(uint32_t needed, uint32_t level) {
   return WithReason(
       {level < kOldestClusterLevel ? grpc::StatusCode::RESOURCE_EXHAUSTED
                                    : grpc::StatusCode::FAILED_PRECONDITION,
@@ -232,17 +231,21 @@ absl::Duration RemoteClient::Call::AttemptTimeout() const {
 // that is too low may be that of a replica which lags or has never had a leader.
 void RemoteClient::Call::CheckServer() {
   needs_current_level_ |= is_level_too_low_;
-  const auto probe = std::make_shared<LevelProbe>(
-      AttemptTimeout(),
-      needs_current_level_ ? v1::CONSISTENCY_LINEARIZABLE : v1::CONSISTENCY_STALE);
+  auto* const probe =
+      new LevelProbe(AttemptTimeout(),
+                     needs_current_level_ ? v1::CONSISTENCY_LINEARIZABLE : v1::CONSISTENCY_STALE);
   endpoint_->stub->async()->GetFeatureLevel(
       probe->context.get(), &probe->request, &probe->response,
-      [this, probe](const grpc::Status& status) {
-        if (!status.ok()) return OnFailedCheck(probe->context.Explain(status));
-        const uint32_t known = std::max(probe->response.feature_level(), kLevelOfProbe);
+      [this, probe](const grpc::Status& ended) {
+        const grpc::Status status = probe->context.Explain(ended);
+        const uint32_t level = probe->response.feature_level();
+        // Its context shares the channel, which gRPC cannot destroy on this thread. Once the call
+        // has ended, the client may drop the other references.
+        delete probe;
+        if (!status.ok()) return OnFailedCheck(status);
+        const uint32_t known = std::max(level, kLevelOfProbe);
         if (known > client_.known_level_.load()) client_.known_level_.store(known);
-        if (known < options_.level)
-          return OnFailedCheck(LevelRefusal(options_.level, probe->response));
+        if (known < options_.level) return OnFailedCheck(LevelRefusal(options_.level, level));
         is_level_too_low_ = false;
         SendRequest();
       });
