@@ -8,7 +8,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "raft/runtime/replica.h"
 #include "rpc/server/handler.h"
 #include "rpc/service/placement_answers.h"
 #include "rpc/service/placement_questions.h"
@@ -21,13 +20,11 @@ namespace blixard::rpc {
 inline constexpr size_t kMaxWaitingReads = 16'384;
 inline constexpr size_t kMaxWaitingQueries = 192;
 
-// Thread-safe. `replica` and `planner` outlive it, and it outlives every call.
+// Thread-safe. `planner` outlives it, and it outlives every call.
 class PlacementReads {
  public:
-  PlacementReads(raft::Replica& replica, const scheduler::PlacementPlanner& planner)
-      : planner_(planner),
-        reads_(replica, kMaxWaitingReads),
-        queries_(replica, kMaxWaitingQueries) {}
+  PlacementReads(const ReadSource& source, const scheduler::PlacementPlanner& planner)
+      : planner_(planner), reads_(source, kMaxWaitingReads), queries_(source, kMaxWaitingQueries) {}
 
   // Validates `request`, fills in `response` and finishes `call` exactly once. What-if queries have
   // their own queue, so that they delay no other read.

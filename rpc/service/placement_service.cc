@@ -41,7 +41,7 @@ PlacementService::PlacementService(raft::Replica& replica,
     : gate_(admission, forwarder),
       forwarder_(forwarder),
       calls_(replica, planner.applied(), forwarder),
-      reads_(replica, planner),
+      reads_(ReadSource::Of(replica), planner),
       watches_(planner.applied(), std::bind_front(&raft::Replica::Read, &replica), watch_timeout) {}
 
 ServiceMethods PlacementService::Methods() {

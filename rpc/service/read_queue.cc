@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -17,11 +19,11 @@ namespace {
 
 constexpr size_t kPooledReads = 16'384;
 
-grpc::Status UnconfirmedReadStatus(const raft::Replica& replica) {
+grpc::Status UnconfirmedReadStatus(const ReadSource& source) {
   const grpc::Status refusal = NotExecutedStatus(
       "no leader confirmed the read in time, or this replica cannot catch up. Retry here or on "
       "another replica, or allow a stale read (--stale, CONSISTENCY_STALE)");
-  return WithAwaitedFounders(refusal, replica.awaited_founders());
+  return WithAwaitedFounders(refusal, source.awaited_founders());
 }
 
 grpc::Status RefusedReadStatus(const absl::Status& refused) {
@@ -30,6 +32,11 @@ grpc::Status RefusedReadStatus(const absl::Status& refused) {
 }
 
 }  // namespace
+
+ReadSource ReadSource::Of(raft::Replica& replica) {
+  return {.confirm = std::bind_front(&raft::Replica::Read, &replica),
+          .awaited_founders = std::bind_front(&raft::Replica::awaited_founders, &replica)};
+}
 
 class ReadQueue::Read final : public raft::ReadListener {
  public:
@@ -63,11 +70,11 @@ class ReadQueue::Read final : public raft::ReadListener {
   void Serve() {
     ServerCall& call = *call_;
     const Task task = task_;
-    const raft::Replica& replica = queue_->replica_;
+    const ReadSource& source = queue_->source_;
     const bool is_confirmed = end_ == raft::ReadEnd::kReady;
     Release();
     if (call.context().is_cancelled()) return call.Finish(grpc::Status::CANCELLED);
-    is_confirmed ? task.run(task.captures.data()) : call.Finish(UnconfirmedReadStatus(replica));
+    is_confirmed ? task.run(task.captures.data()) : call.Finish(UnconfirmedReadStatus(source));
   }
 
   void Release() {
@@ -88,8 +95,8 @@ class ReadQueue::Read final : public raft::ReadListener {
   raft::ReadEnd end_ = raft::ReadEnd::kRefused;
 };
 
-ReadQueue::ReadQueue(raft::Replica& replica, size_t limit)
-    : replica_(replica),
+ReadQueue::ReadQueue(ReadSource source, size_t limit)
+    : source_(std::move(source)),
       limit_(limit),
       lane_(
           [](std::vector<Read*>& reads) {
@@ -112,7 +119,7 @@ void ReadQueue::Enqueue(ServerCall& call, v1::Consistency consistency, const Tas
   Read* const read = Read::Pool().Acquire().Detach();  // comes back in Release
   read->Expect(*this, call, task, cost);
   if (is_stale) return read->OnReadEnd(0, raft::ReadEnd::kReady, {});
-  if (const absl::Status asked = replica_.Read({.listener = read}); !asked.ok()) {
+  if (const absl::Status asked = source_.confirm({.listener = read}); !asked.ok()) {
     read->Release();
     call.Finish(RefusedReadStatus(asked));
   }

@@ -7,16 +7,28 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <functional>
 #include <mutex>
 #include <type_traits>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "raft/core/types.h"
+#include "raft/runtime/read_listener.h"
 #include "raft/runtime/replica.h"
 #include "raft/runtime/replica/task_lane.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/server/handler.h"
 
 namespace blixard::rpc {
+
+// What a ReadQueue uses of a replica.
+struct ReadSource {
+  static ReadSource Of(raft::Replica& replica);  // which outlives the result
+
+  std::function<absl::Status(const raft::ReadRequest&)> confirm;
+  std::function<std::vector<raft::ReplicaId>()> awaited_founders;
+};
 
 // Thread-safe. Destroy it only after every call has ended. It does not allocate in steady state.
 class ReadQueue {
@@ -27,8 +39,8 @@ class ReadQueue {
   };
 
   // At most `limit` calls wait. Tenants are rejected at half of that, which leaves room for
-  // operators. `replica` outlives the queue.
-  ReadQueue(raft::Replica& replica, size_t limit);
+  // operators.
+  ReadQueue(ReadSource source, size_t limit);
 
   // Either runs `serve`, which then owns the call, or finishes `call` with an error. `serve` may
   // capture a few pointers or references.
@@ -50,7 +62,7 @@ class ReadQueue {
 
   void Enqueue(ServerCall& call, v1::Consistency consistency, const Task& task, Cost cost);
 
-  raft::Replica& replica_;
+  const ReadSource source_;
   const size_t limit_;
   std::atomic<size_t> waiting_{0};
   std::mutex mutex_;

@@ -5,8 +5,6 @@
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-#include <functional>
 #include <future>
 #include <initializer_list>
 #include <string>
@@ -18,7 +16,6 @@
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/types.h"
 #include "raft/runtime/read_listener.h"
-#include "raft/runtime/replica.h"
 #include "raft/runtime/state_machine.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/server/handler.h"
@@ -55,35 +52,6 @@ class PlayedCall : public ServerCall {
   std::promise<void> done_;
 };
 
-// Queues the reads that it is asked to confirm. Nothing else may be called.
-class PlayedReplica final : public raft::Replica {
- public:
-  PlayedReplica(std::vector<raft::ReadRequest>& asked, const absl::Status& answer)
-      : asked_(asked), answer_(answer) {}
-
-  absl::Status Read(const raft::ReadRequest& read) override {
-    if (answer_.ok()) asked_.push_back(read);
-    return answer_;
-  }
-
- private:
-  absl::Status Propose(memory::Pooled<raft::RaftProposal>& /*proposal*/) override { std::abort(); }
-  void Gather() override { std::abort(); }
-  void Request(raft::ReplicaRequest /*request*/) override { std::abort(); }
-  raft::ReplicaId leader() const override { std::abort(); }
-  raft::ReplicaStatus Status() override { std::abort(); }
-  void AskStatus(std::function<void(const raft::ReplicaStatus&)> /*told*/) override {
-    std::abort();
-  }
-  raft::LatencySnapshot Latencies(raft::Stage /*stage*/) const override { std::abort(); }
-  void CheckMayWait(const char* /*call*/) const override { std::abort(); }
-  bool HandOver(absl::Duration /*limit*/) override { std::abort(); }
-  void Stop() override { std::abort(); }
-
-  std::vector<raft::ReadRequest>& asked_;
-  const absl::Status& answer_;
-};
-
 class PlayedReads : public ::testing::Test {
  protected:
   PlayedReads() {
@@ -113,8 +81,13 @@ class PlayedReads : public ::testing::Test {
   scheduler::PlacementPlanner planner_{state_};
   absl::Status ask_answer_ = absl::OkStatus();
   std::vector<raft::ReadRequest> asked_;
-  PlayedReplica replica_{asked_, ask_answer_};
-  PlacementReads reads_{replica_, planner_};
+  const ReadSource source_ = {.confirm =
+                                  [this](const raft::ReadRequest& read) {
+                                    if (ask_answer_.ok()) asked_.push_back(read);
+                                    return ask_answer_;
+                                  },
+                              .awaited_founders = [] { return std::vector<raft::ReplicaId>(); }};
+  PlacementReads reads_{source_, planner_};
 };
 
 }  // namespace blixard::rpc
