@@ -1,6 +1,7 @@
 """Two of three replicas start on empty directories, while the third is down."""
 import subprocess
 import tempfile
+from unittest import mock
 
 import grpc
 from cluster import LARGE, ClusterTest, eventually
@@ -35,7 +36,8 @@ class EmptyReplicasTest(ClusterTest):
         eventually(lambda: all(self.awaited_by(address) == [3] for address in self.addresses[:2]))
 
         self.assertNotIn("quorum of voters", self.ctl("cluster health", WAIT, code=1))
-        self.ctl("--timeout=8 vm delete v", "waits for the initial voters", code=3)
+        with mock.patch.object(self, "addresses", self.addresses[:2]):  # the error names only the last attempt
+            self.ctl("--timeout=8 vm delete v", "waits for the initial voters", code=3)
         with self.assertRaisesRegex(grpc.RpcError, "waits for the initial voters"):
             self.call(self.addresses[0], "Placement/DeleteVm", v1.DeleteVmRequest(name="v"), v1.DeleteVmResponse)
 

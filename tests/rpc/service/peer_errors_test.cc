@@ -84,6 +84,11 @@ TEST_F(PeerErrorsTest, LeaderNamesTheMembersThatHoldTheLevelBack) {
   servers_[0] = StartAlone(options_, 0, directory_.path());
   options_.hold_level = true;
   servers_[1] = StartAlone(options_, 1, directory_.path());
+  servers_[2] = StartAlone(options_, 2, directory_.path());  // for the first election
+  ASSERT_TRUE(Eventually([&] {
+    return servers_[0]->applied_index().value > 0 && servers_[1]->applied_index().value > 0;
+  }));
+  servers_[2].reset();
   const auto names_two_and_three =
       ::testing::AllOf(::testing::Not(::testing::HasSubstr("replica 1")),
                        ::testing::ContainsRegex(
