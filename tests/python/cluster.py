@@ -58,6 +58,7 @@ class ClusterTest(unittest.TestCase):
             self.addCleanup(self.replicas[address].kill)
         self.client = self.connect(**credentials)
         eventually(lambda: self.client.get_feature_level() >= OLDEST_CLUSTER_LEVEL)
+        eventually(lambda: self.client.list_vms().applied_index > 0)  # the leader records the level in the state
 
     def start_with_tls(self, *flags):
         """Starts one replica that accepts TOKENS. `self.client` has an operator's certificate."""

@@ -44,7 +44,9 @@ class PlacementServiceTest : public ::testing::Test {
     const absl::Time deadline = absl::Now() + absl::Minutes(2);
     while (absl::Now() < deadline) {
       for (size_t i = 0; i < cluster_stubs_.size(); ++i) {
-        if (Status(i).role() == v1::ROLE_LEADER) {
+        // The first leader writes the state's feature level by itself.
+        const v1::ReplicaStatus status = Status(i);
+        if (status.role() == v1::ROLE_LEADER && status.state_index() > 0) {
           leader_ = i;
           return;
         }
@@ -420,7 +422,6 @@ TEST_F(PlacementServiceTest, AStoppedReplicaAnswersEveryReadOnce) {
 
 TEST_F(PlacementServiceTest, StatusTellsTheDigestsByWhichReplicasAreCompared) {
   StartCluster(1);
-  EXPECT_EQ(Status(0).checkpoints_size(), 0) << "nothing was applied";
   ASSERT_TRUE(Register(NodeRequest("n1")).ok());
   const v1::ReplicaStatus status = Status(0);
   ASSERT_EQ(status.checkpoints_size(), 1) << "the present state";
