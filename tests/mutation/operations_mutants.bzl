@@ -519,7 +519,7 @@ OPERATIONS_MUTANTS = [
         "leader:lifecycle_driver.cc",
         "if (HasAgent(record.node())) detector.InheritLease(",
         "if (!BUG && HasAgent(record.node())) detector.InheritLease(",
-        test = "LeaseChangesTest.NoRunningAgentIsOverdueInARandomSchedule/6",
+        test = "LeaseChangesTest.NoRunningAgentIsOverdueInARandomSchedule",
     ),
     _mutant(
         "kG3StopsWithoutFallback",
