@@ -42,10 +42,11 @@ struct RaftProposal {
   // Why a forwarded proposal was refused or ended as unknown, e.g. the leader's kResourceExhausted
   // for a full queue. OK if ProposalEnd says all.
   absl::Status reason = absl::OkStatus();
-  // For the library only: identifies a forwarded proposal. The replica is set only at the leader.
+  // For the library only: identifies a forwarded proposal. Only the token is set at a follower.
   struct Origin {
     ReplicaId replica = kNoReplica;
     uint64_t token = 0;
+    uint64_t sequence = 0;
   } origin = {};
 
   void Reset();  // gives the share back

@@ -29,6 +29,13 @@ struct SnapshotBacklog {
   bool is_full = false;         // a transfer that has a chunk queued should not add another
 };
 
+// The forwarded proposals and outcomes in the send queue of one peer, of all groups.
+enum class ForwardBacklog : uint8_t {
+  kShort,
+  kLong,  // only a group without a proposal in flight should add one
+  kFull,  // none should; the remaining room is for outcomes
+};
+
 class TransferSlots;
 
 // Called by several of the replica's threads at once. Delivery is
@@ -74,6 +81,12 @@ class Transport {
   // sent again. With nullopt, only a timer decides that. Any thread; never blocks.
   virtual std::optional<SnapshotBacklog> snapshot_backlog(ReplicaId /*peer*/) const {
     return std::nullopt;
+  }
+
+  // Forwarded proposals are never sent again, so they wait while this says that the queue is long.
+  // Any thread; never blocks.
+  virtual ForwardBacklog forward_backlog(ReplicaId /*peer*/) const {
+    return ForwardBacklog::kShort;
   }
 
   // GroupHub's limit on the snapshot transfers of its groups; null: none. Only a transport that

@@ -166,6 +166,10 @@ std::optional<raft::SnapshotBacklog> GrpcTransport::snapshot_backlog(raft::Repli
   return parts_->links.snapshot_backlog(peer);
 }
 
+raft::ForwardBacklog GrpcTransport::forward_backlog(raft::ReplicaId peer) const {
+  return parts_->links.forward_backlog(peer);
+}
+
 size_t GrpcTransport::WaitingBytes(raft::ReplicaId peer) const {
   return parts_->links.WaitingBytes(peer);
 }

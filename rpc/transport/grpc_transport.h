@@ -60,8 +60,9 @@ class GrpcTransport : public raft::Transport {
   absl::Status CheckMemberAddress(const raft::MemberAddress& member) const override;
   raft::TransportCounters counters() const override;
   std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const override;
+  raft::ForwardBacklog forward_backlog(raft::ReplicaId peer) const override;
 
-  // What waits for `peer`; at most kMaxWaitingBytes and one message.
+  // What waits for `peer`; see kMaxWaitingBytes for the limit.
   size_t WaitingBytes(raft::ReplicaId peer) const;
 
  private:

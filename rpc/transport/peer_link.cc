@@ -88,6 +88,11 @@ raft::SnapshotBacklog PeerLink::snapshot_backlog() const {
   return queue_.backlog();
 }
 
+raft::ForwardBacklog PeerLink::forward_backlog() const {
+  const std::lock_guard lock(mutex_);
+  return queue_.forward_backlog();
+}
+
 // What the peer says is little, and mostly that it takes more.
 absl::Status PeerLink::Read() {
   std::array<char, kReadAtOnce> buffer;

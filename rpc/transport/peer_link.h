@@ -54,6 +54,7 @@ class PeerLink : public SocketListener {
   // What the socket has not taken, nor the peer.
   size_t waiting_bytes() const;
   raft::SnapshotBacklog snapshot_backlog() const;
+  raft::ForwardBacklog forward_backlog() const;
 
   // Why the link is down. Empty once it is established, and for an on-demand link. Any thread.
   std::string error() const;

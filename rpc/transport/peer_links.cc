@@ -41,6 +41,12 @@ std::optional<raft::SnapshotBacklog> PeerLinks::snapshot_backlog(raft::ReplicaId
   return backlog;
 }
 
+raft::ForwardBacklog PeerLinks::forward_backlog(raft::ReplicaId peer) const {
+  raft::ForwardBacklog backlog = raft::ForwardBacklog::kShort;
+  links_.With(peer, [&](const PeerLink& link) { backlog = link.forward_backlog(); });
+  return backlog;
+}
+
 std::map<raft::ReplicaId, std::string> PeerLinks::ConnectionErrors() const {
   std::map<raft::ReplicaId, std::string> errors;
   links_.ForEach([&](raft::ReplicaId peer, const PeerLink& link) {

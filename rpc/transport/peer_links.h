@@ -61,6 +61,7 @@ class PeerLinks {
   std::vector<raft::ReplicaId> ListConfiguredPeers() const;
   raft::TransportCounters counters() const;
   std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const;
+  raft::ForwardBacklog forward_backlog(raft::ReplicaId peer) const;
 
   void Learn(raft::ReplicaId peer, absl::string_view address);  // the peer said so itself
   // The fallback while the link uses that, otherwise the first choice. Empty when it is not known.

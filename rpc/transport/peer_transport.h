@@ -61,11 +61,14 @@ class PeerTransport : public raft::Transport {
   std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const override {
     return links_.snapshot_backlog(peer);
   }
+  raft::ForwardBacklog forward_backlog(raft::ReplicaId peer) const override {
+    return links_.forward_backlog(peer);
+  }
 
   // Messages to replicas without a known address so far: dropped.
   uint64_t messages_without_address() const { return counters().no_address; }
 
-  // What waits for `peer`; at most kMaxWaitingBytes and one message.
+  // What waits for `peer`; see kMaxWaitingBytes for the limit.
   size_t WaitingBytes(raft::ReplicaId peer) const { return links_.WaitingBytes(peer); }
 
   // The latest error of each peer whose link is down, in printable ASCII. Any thread.

@@ -21,8 +21,8 @@ SendQueue::Class SendQueue::ClassOf(const raft::Message& message) {
   const bool follows_log = message.type == raft::MessageType::kAppend ||
                            message.type == raft::MessageType::kSnapshot ||
                            message.type == raft::MessageType::kTimeoutNow;
-  // A forwarded proposal or its outcome must not delay heartbeats.
-  return follows_log || message.payload.size() > 0 ? Class::kEntries : Class::kControl;
+  if (follows_log) return Class::kEntries;
+  return message.payload.size() > 0 ? Class::kForwarded : Class::kControl;
 }
 
 SendQueue::Class SendQueue::ClassOf(absl::string_view frame) {
@@ -30,7 +30,7 @@ SendQueue::Class SendQueue::ClassOf(absl::string_view frame) {
 }
 
 SendQueue::SendQueue(size_t max_bytes) : max_bytes_(max_bytes) {
-  for (const Class traffic : {Class::kControl, Class::kEntries}) {
+  for (const Class traffic : {Class::kControl, Class::kEntries, Class::kForwarded}) {
     LaneOf(traffic).quantum_bytes = kMessageQuantumBytes;
     LaneOf(traffic).buffer.reserve(kInitialLaneBytes);
   }
@@ -38,10 +38,13 @@ SendQueue::SendQueue(size_t max_bytes) : max_bytes_(max_bytes) {
 }
 
 bool SendQueue::HasRoom(Class traffic, size_t buffered_bytes) const {
+  // Half of the limit is for one group's largest outcomes, and an eighth for proposals.
+  const size_t forwarded = LaneOf(Class::kForwarded).bytes();
+  if (traffic == Class::kForwarded) return forwarded < (max_bytes_ / 2) + (max_bytes_ / 8);
   if (traffic == Class::kEntries && LaneOf(traffic).bytes() >= max_bytes_ - max_bytes_ / 4)
     return false;
   const size_t reserved = traffic == Class::kControl ? 0 : max_bytes_ / 8;
-  return bytes() + buffered_bytes < max_bytes_ - reserved;
+  return bytes() - forwarded + buffered_bytes < max_bytes_ - reserved;
 }
 
 void SendQueue::Push(const raft::Message& message) {
@@ -94,6 +97,12 @@ raft::SnapshotBacklog SendQueue::backlog() const {
   return {.enqueued_bytes = lane.end(),
           .dequeued_bytes = lane.dequeued,
           .is_full = lane.bytes() > max_bytes_ / 16};
+}
+
+raft::ForwardBacklog SendQueue::forward_backlog() const {
+  const size_t bytes = LaneOf(Class::kForwarded).bytes();
+  if (bytes > max_bytes_ / 8) return raft::ForwardBacklog::kFull;
+  return bytes > max_bytes_ / 16 ? raft::ForwardBacklog::kLong : raft::ForwardBacklog::kShort;
 }
 
 void SendQueue::Lane::CloseFullSegment(const std::optional<AppendId>& last_append) {

@@ -23,9 +23,10 @@ namespace blixard::rpc {
 class SendQueue {
  public:
   enum class Class : uint8_t {
-    kControl,   // votes, heartbeats, reads, replies and snapshot acknowledgements
-    kEntries,   // appends, the messages that should not overtake them, and notes with a payload
-    kSnapshots  // chunks
+    kControl,    // votes, heartbeats, reads, replies and snapshot acknowledgements
+    kEntries,    // appends, and the messages that should not overtake them
+    kSnapshots,  // chunks
+    kForwarded   // notes with a payload: forwarded proposals and their outcomes
   };
   static Class ClassOf(const raft::Message& message);
   static Class ClassOf(absl::string_view frame);
@@ -34,7 +35,7 @@ class SendQueue {
 
   // Whether to accept another message. `buffered_bytes` have left the queue but not reached the
   // socket, and count towards the limit. Entries cannot take the room of snapshots, and neither can
-  // take that of control messages.
+  // take that of control messages. Forwarded notes have their own room beside the limit.
   bool HasRoom(Class traffic, size_t buffered_bytes) const;
 
   // Skips a large append that is already queued: a leader repeats its probe with every heartbeat.
@@ -48,6 +49,7 @@ class SendQueue {
 
   size_t bytes() const;
   raft::SnapshotBacklog backlog() const;
+  raft::ForwardBacklog forward_backlog() const;
 
  private:
   struct AppendId {
@@ -90,7 +92,7 @@ class SendQueue {
   const Lane& LaneOf(Class traffic) const { return lanes_[static_cast<size_t>(traffic)]; }
 
   const size_t max_bytes_;
-  std::array<Lane, 3> lanes_;
+  std::array<Lane, 4> lanes_;
 };
 
 }  // namespace blixard::rpc

@@ -98,11 +98,14 @@ class TcpTransport : public raft::Transport {
   std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const override {
     return links_.snapshot_backlog(peer);
   }
+  raft::ForwardBacklog forward_backlog(raft::ReplicaId peer) const override {
+    return links_.forward_backlog(peer);
+  }
 
   // Messages to replicas without a known address so far: dropped.
   uint64_t messages_without_address() const { return counters().no_address; }
 
-  // What waits for `peer`; at most max_waiting_bytes and one message.
+  // What waits for `peer`; max_waiting_bytes limits it as kMaxWaitingBytes describes.
   size_t WaitingBytes(raft::ReplicaId peer) const { return links_.WaitingBytes(peer); }
 
  private:

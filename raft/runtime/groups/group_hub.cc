@@ -67,6 +67,9 @@ class GroupHub::Group final : public Transport {
   std::optional<SnapshotBacklog> snapshot_backlog(ReplicaId peer) const override {
     return hub_.wire_.snapshot_backlog(peer);
   }
+  ForwardBacklog forward_backlog(ReplicaId peer) const override {
+    return hub_.wire_.forward_backlog(peer);
+  }
   TransferSlots* transfer_slots() override { return &hub_.transfer_slots_; }
 
   MessageReceiver* replica = nullptr;  // guarded by hub_.groups_mutex_

@@ -24,8 +24,10 @@ struct PeerNote {
     kFitnessQuery = 3,
     kFitness = 4,
     kSequenceQuery = 5,  // values: term
-    kSequence = 6,       // values: term, last sequence number; flags: 1 if it takes proposals
-    kProposal = 7,       // values: term, sequence number, token; payload: the request
+    // values: term, last sequence number, the oldest that has not ended or 0; flags: 1 if it takes
+    // proposals
+    kSequence = 6,
+    kProposal = 7,  // values: term, sequence number, token; payload: the request
     kProposalEnd =
         8,  // values: token; flags: ProposalEnd; count: status code; payload: outcome or message
   };

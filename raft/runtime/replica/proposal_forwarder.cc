@@ -53,14 +53,18 @@ void ProposalForwarder::OnNote(const PeerNote& note) {
 
 void ProposalForwarder::Tick() {
   ++now_;
-  // The deadlines ascend.
-  while (!sent_.empty() && now_ >= sent_.front().deadline) {
-    const Open overdue = std::move(sent_.front());
-    sent_.erase(sent_.begin());
-    sent_bytes_ -= overdue.proposal->request.size();
-    EndWith(*overdue.proposal, ProposalEnd::kUnknown,
+  EndOverdue();
+  if (now_ % config_.election_ticks == 0 && !sent_.empty() && sent_.back().sequence != 0) Ask();
+}
+
+void ProposalForwarder::EndOverdue() {
+  std::erase_if(sent_, [this](const Open& sent) {
+    if (now_ < sent.deadline) return false;
+    sent_bytes_ -= sent.proposal->request.size();
+    EndWith(*sent.proposal, ProposalEnd::kUnknown,
             absl::UnknownError("the leader has not answered; the proposal may still be applied"));
-  }
+    return true;
+  });
   while (!waiting_.empty() && now_ >= waiting_.front().deadline) {
     EndWith(*waiting_.pop_front().proposal, ProposalEnd::kRefused,
             absl::ResourceExhaustedError("the leader is busy with earlier proposals; retry later"));
@@ -79,8 +83,7 @@ void ProposalForwarder::Run(std::vector<memory::Pooled<RaftProposal>>& proposals
       EndWith(*proposal, ProposalEnd::kRefused,
               absl::ResourceExhaustedError("the proposal queue is full; retry later"));
     } else {
-      waiting_.push_back({.proposal = std::move(proposal),
-                          .deadline = now_ + (kPatienceElections * config_.election_ticks)});
+      waiting_.push_back({.proposal = std::move(proposal), .deadline = NewDeadline()});
     }
   }
   proposals.clear();
@@ -96,8 +99,11 @@ void ProposalForwarder::Run(std::vector<memory::Pooled<RaftProposal>>& proposals
 void ProposalForwarder::FollowLeader() {
   if (link_.term == node_.term() && link_.leader == node_.leader()) return;
   link_ = {.term = node_.term(), .leader = node_.leader()};
-  // A leader that has handed over may still answer.
-  for (Open& sent : sent_) sent.deadline = std::min(sent.deadline, now_ + config_.election_ticks);
+  for (Open& sent : sent_) {
+    // A leader that has handed over may still answer.
+    sent.deadline = std::min(sent.deadline, now_ + config_.election_ticks);
+    sent.sequence = 0;
+  }
   RefuseWaiting(kLeaderChanged);
 }
 
@@ -111,14 +117,27 @@ void ProposalForwarder::Ask() {
 void ProposalForwarder::OnSequence(const PeerNote& note) {
   if (note.values[0] != link_.term.value) return;
   link_.accepts = note.flags != 0;
-  sequence_ = std::max(sequence_, note.values[1]);
+  const uint64_t newest = note.values[1];
+  const uint64_t oldest_held = note.values[2];
+  sequence_ = std::max(sequence_, newest);
+  if (oldest_held == 0) return;
+  for (Open& sent : sent_) {
+    if (sent.sequence >= oldest_held && sent.sequence <= newest) sent.deadline = NewDeadline();
+  }
+}
+
+// A group with nothing in flight goes first, so that busy groups cannot keep it off the link.
+bool ProposalForwarder::MaySend(const RaftProposal& proposal) const {
+  if (sent_.size() >= kMaxSent || sent_bytes_ + proposal.request.size() > kMaxSentBytes)
+    return false;
+  const ForwardBacklog backlog = transport_.forward_backlog(link_.leader);
+  return backlog == ForwardBacklog::kShort || (backlog == ForwardBacklog::kLong && sent_.empty());
 }
 
 void ProposalForwarder::SendWaiting() {
-  while (!waiting_.empty() && sent_.size() < kMaxSent &&
-         sent_bytes_ + waiting_.front().proposal->request.size() <= kMaxSentBytes) {
-    Open open = waiting_.pop_front();
-    RaftProposal& proposal = *open.proposal;
+  while (!waiting_.empty() && MaySend(*waiting_.front().proposal)) {
+    memory::Pooled<RaftProposal> next = waiting_.pop_front().proposal;
+    RaftProposal& proposal = *next;
     absl::StatusOr<memory::Buffer> request = CopyToPayload(proposal.request);
     if (!request.ok()) {
       EndWith(proposal, ProposalEnd::kRefused, request.status());
@@ -126,10 +145,11 @@ void ProposalForwarder::SendWaiting() {
     }
     proposal.origin.token = next_token_++;
     sent_bytes_ += proposal.request.size();
-    sent_.push_back(std::move(open));
+    sent_.push_back(
+        {.proposal = std::move(next), .deadline = NewDeadline(), .sequence = ++sequence_});
     Send({.kind = PeerNote::Kind::kProposal,
           .peer = link_.leader,
-          .values = {link_.term.value, ++sequence_, proposal.origin.token},
+          .values = {link_.term.value, sequence_, proposal.origin.token},
           .payload = *std::move(request)});
   }
 }
@@ -168,42 +188,60 @@ void ProposalForwarder::OnQuery(const PeerNote& note) {
   if (node_.role() != Role::kLeader || note.values[0] != node_.term().value ||
       !node_.configuration().HasMember(note.peer))
     return;
-  if (std::exchange(led_term_, node_.term()) != node_.term()) last_sequences_.clear();
+  Sequences peer;
+  if (config_.forwards_proposals) {
+    const std::lock_guard lock(peers_mutex_);
+    if (std::exchange(led_term_, node_.term()) != node_.term()) peers_.clear();
+    peer = peers_[note.peer];
+  }
+  const uint64_t oldest_held = peer.ended < peer.taken ? peer.ended + 1 : 0;
   Send({.kind = PeerNote::Kind::kSequence,
         .peer = note.peer,
         .flags = config_.forwards_proposals,
-        .values = {led_term_.value, config_.forwards_proposals ? last_sequences_[note.peer] : 0}});
+        .values = {node_.term().value, peer.received, oldest_held}});
 }
 
 // A note that is not taken may be a copy of one that was, so it must not be refused.
 void ProposalForwarder::OnProposal(const PeerNote& note) {
-  const auto last = last_sequences_.find(note.peer);
-  if (note.values[0] != led_term_.value || last == last_sequences_.end()) return;
+  const auto peer = peers_.find(note.peer);
+  if (note.values[0] != led_term_.value || peer == peers_.end()) return;
   // A late note of the peer's earlier process may have raised the number, so tell it again.
-  if (note.values[1] <= last->second) return OnQuery(note);
-  last->second = note.values[1];
-  const RaftProposal::Origin origin = {.replica = note.peer, .token = note.values[2]};
-  memory::Pooled<RaftProposal> proposal = AcquireRaftProposal();
-  absl::Status taken;
-  if (node_.role() != Role::kLeader) {
-    taken = absl::FailedPreconditionError(kLeaderChanged);
-  } else if (!proposal) {
-    taken = absl::ResourceExhaustedError("too many proposals are in flight; retry later");
-  } else {
-    proposal->ReserveRequest(note.payload.size());
-    proposal->request.assign(note.payload.view().data(), note.payload.size());
-    proposal->origin = origin;
-    proposal->listener = this;
-    taken = propose_(proposal);
+  if (note.values[1] <= peer->second.received) return OnQuery(note);
+  peer->second.received = note.values[1];
+  const RaftProposal::Origin origin = {
+      .replica = note.peer, .token = note.values[2], .sequence = note.values[1]};
+  const absl::Status taken = Take(note, origin);
+  if (taken.ok()) {
+    peer->second.taken = origin.sequence;
+    return;
   }
-  if (taken.ok()) return;
   Answer(origin, ProposalEnd::kRefused, taken.code(),
          absl::StrCat("replica ", static_cast<uint64_t>(node_.id()),
                       " has refused the forwarded proposal: ", taken.message()));
 }
 
+absl::Status ProposalForwarder::Take(const PeerNote& note, const RaftProposal::Origin& origin) {
+  if (node_.role() != Role::kLeader) return absl::FailedPreconditionError(kLeaderChanged);
+  if (!node_.configuration().HasMember(note.peer))
+    return absl::FailedPreconditionError("its sender is not a member of the group");
+  memory::Pooled<RaftProposal> proposal = AcquireRaftProposal();
+  if (!proposal)
+    return absl::ResourceExhaustedError("too many proposals are in flight; retry later");
+  proposal->ReserveRequest(note.payload.size());
+  proposal->request.assign(note.payload.view().data(), note.payload.size());
+  proposal->origin = origin;
+  proposal->listener = this;
+  return propose_(proposal);
+}
+
+// The proposals that a leader has taken end in order.
 void ProposalForwarder::OnProposalEnd(const RaftProposal& proposal, ProposalEnd end) {
   using enum absl::StatusCode;
+  {
+    const std::lock_guard lock(peers_mutex_);
+    const auto peer = peers_.find(proposal.origin.replica);
+    if (peer != peers_.end()) peer->second.ended = proposal.origin.sequence;
+  }
   if (end == ProposalEnd::kRefused)
     return Answer(proposal.origin, end, kFailedPrecondition, kLeaderChanged);
   if (end == ProposalEnd::kUnknown) return Answer(proposal.origin, end, kOk, {});

@@ -5,6 +5,10 @@
 // the last one that it took from that peer in that term, so a transport that repeats or reorders
 // messages cannot make it run twice. Before its first proposal of a term, a follower asks for that
 // last number. An older leader does not answer, and so is never sent a note with a payload.
+//
+// While proposals are in flight, the follower repeats that query, and keeps waiting for those that
+// the leader still holds. So a deadline detects a lost note, and never frees the slot of a proposal
+// that is merely queued.
 #ifndef BLIXARD_RAFT_RUNTIME_REPLICA_PROPOSAL_FORWARDER_H_
 #define BLIXARD_RAFT_RUNTIME_REPLICA_PROPOSAL_FORWARDER_H_
 
@@ -13,6 +17,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <vector>
 
@@ -59,6 +64,7 @@ class ProposalForwarder final : ProposalListener {
   struct Open {
     memory::Pooled<RaftProposal> proposal;
     uint64_t deadline = 0;
+    uint64_t sequence = 0;  // once it is sent; 0 again when the leader has changed
   };
   // What a follower knows of its leader.
   struct Link {
@@ -68,12 +74,22 @@ class ProposalForwarder final : ProposalListener {
     std::optional<uint64_t> last_asked_at = {};
     std::optional<bool> accepts = {};  // its answer
   };
+  // What a leader knows of a peer, as sequence numbers. It holds those after `ended`, up to
+  // `taken`.
+  struct Sequences {
+    uint64_t received = 0;
+    uint64_t taken = 0;
+    uint64_t ended = 0;
+  };
 
   void Send(const PeerNote& note);
 
   // As a follower.
+  uint64_t NewDeadline() const { return now_ + (kPatienceElections * config_.election_ticks); }
   void FollowLeader();
   void Ask();
+  void EndOverdue();
+  bool MaySend(const RaftProposal& proposal) const;
   void SendWaiting();
   void RefuseWaiting(const char* reason);
   void OnSequence(const PeerNote& note);
@@ -82,6 +98,7 @@ class ProposalForwarder final : ProposalListener {
   // As the leader.
   void OnQuery(const PeerNote& note);
   void OnProposal(const PeerNote& note);
+  absl::Status Take(const PeerNote& note, const RaftProposal::Origin& origin);
   void OnProposalEnd(const RaftProposal& proposal, ProposalEnd end) override;
   void Answer(const RaftProposal::Origin& origin, ProposalEnd end, absl::StatusCode code,
               absl::string_view text);
@@ -102,8 +119,9 @@ class ProposalForwarder final : ProposalListener {
   std::vector<Open> sent_;  // in order
   size_t sent_bytes_ = 0;
 
-  Term led_term_;  // the latest in which a peer has asked this replica as its leader
-  std::map<ReplicaId, uint64_t> last_sequences_;  // of that term
+  Term led_term_;           // the latest in which a peer has asked this replica as its leader
+  std::mutex peers_mutex_;  // guards `ended`, and changes of the map against other threads
+  std::map<ReplicaId, Sequences> peers_;  // of that term
 };
 
 }  // namespace blixard::raft

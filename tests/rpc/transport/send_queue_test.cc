@@ -104,24 +104,32 @@ TEST_F(SendQueueTest, AcknowledgementsHaveRoomAmongChunks) {
   EXPECT_FALSE(queue_.HasRoom(SendQueue::ClassOf(ack), kMaxWaitingBytes - queue_.bytes()));
 }
 
-TEST_F(SendQueueTest, NoteWithAPayloadTravelsWithTheEntries) {
+TEST_F(SendQueueTest, NoteWithAPayloadDelaysNoHeartbeat) {
   raft::Message note;
   note.type = raft::MessageType::kReadIndexReply;
   EXPECT_EQ(SendQueue::ClassOf(note), SendQueue::Class::kControl);
   note.payload = memory::BufferPool::Default().AcquireCopy("a proposal").value();
-  EXPECT_EQ(SendQueue::ClassOf(note), SendQueue::Class::kEntries);
+  EXPECT_EQ(SendQueue::ClassOf(note), SendQueue::Class::kForwarded);
 }
 
 // Unlike entries, an outcome that is dropped is not sent again.
-TEST_F(SendQueueTest, LargestOutcomesOfAFollowerFitBesideTheirEntries) {
+TEST_F(SendQueueTest, LargestOutcomesOfAFollowerFitBesideEntriesAndProposals) {
   using raft::ProposalForwarder;
-  queue_.Push(NextAppend(ProposalForwarder::kMaxSentBytes / 2));
-  queue_.Push(NextAppend(ProposalForwarder::kMaxSentBytes / 2));
+  while (queue_.HasRoom(SendQueue::Class::kEntries, 0)) queue_.Push(NextAppend(100'000));
   raft::Message note;
   note.type = raft::MessageType::kReadIndexReply;
+  note.payload = Payload(4096);
+  while (queue_.forward_backlog() == raft::ForwardBacklog::kShort) queue_.Push(note);
+  EXPECT_EQ(queue_.forward_backlog(), raft::ForwardBacklog::kLong);
+  while (queue_.forward_backlog() != raft::ForwardBacklog::kFull) queue_.Push(note);
   note.payload = Payload(ProposalForwarder::kMaxOutcomeBytes);
-  for (size_t i = 0; i < ProposalForwarder::kMaxSent; ++i) queue_.Push(note);
-  EXPECT_TRUE(queue_.HasRoom(SendQueue::Class::kEntries, 0));
+  for (size_t i = 0; i < ProposalForwarder::kMaxSent; ++i) {
+    ASSERT_TRUE(queue_.HasRoom(SendQueue::Class::kForwarded, 0)) << i;
+    queue_.Push(note);
+  }
+  EXPECT_FALSE(queue_.HasRoom(SendQueue::Class::kForwarded, 0));
+  EXPECT_TRUE(queue_.HasRoom(SendQueue::Class::kSnapshots, 0));
+  EXPECT_TRUE(queue_.HasRoom(SendQueue::Class::kControl, 0));
 }
 
 TEST_F(SendQueueTest, DiscardedChunksCountAsDequeued) {
