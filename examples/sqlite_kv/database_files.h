@@ -66,6 +66,8 @@ inline absl::Status WithTemporaryPath(const std::string& path,
   if (status.ok()) status = body(inner + "/map");
   std::error_code ignored;
   std::filesystem::remove_all(outer, ignored);
+  // After a power cut, the directory would otherwise be back, and look like an interrupted call.
+  status.Update(files.SyncDirectory(raft::ParentOf(outer)));
   return status;
 }
 
