@@ -197,7 +197,8 @@ absl::StatusOr<std::unique_ptr<SnapshotWriter>> SnapshotStore::Create(const Snap
       .adopt = [this, path, meta] { return Adopt(path, meta); },
       .abandon = [this, path](const absl::Status& failure) { Abandon(path, failure); },
       // A system that does not tell is not taken for full.
-      .free_bytes = [this] { return files_.FreeBytes(options_.directory).value_or(UINT64_MAX); }};
+      .free_bytes = [this] { return files_.FreeBytes(options_.directory).value_or(UINT64_MAX); },
+      .open = [this, path] { return files_.Open(path, OpenMode::kReadOnly); }};
   return std::make_unique<SnapshotWriter>(
       *std::move(file),
       SnapshotHeader{

@@ -110,6 +110,11 @@ absl::Status SnapshotWriter::CheckRoomForAll(uint64_t stream_bytes, uint64_t res
   return CheckRoom(file_bytes - file_offset_, reserves * options_.reserve_bytes);
 }
 
+uint64_t SnapshotWriter::ComputeRoomForAll(uint64_t stream_bytes, uint64_t reserves) const {
+  return SnapshotFileBytes(header_bytes_, options_.chunk_bytes, stream_bytes) +
+         (reserves * options_.reserve_bytes);
+}
+
 absl::Status SnapshotWriter::CheckRoom(uint64_t bytes, uint64_t reserved) const {
   const uint64_t free = place_.free_bytes();
   if (free >= reserved && free - reserved >= bytes) return absl::OkStatus();
@@ -137,16 +142,28 @@ absl::Status SnapshotWriter::Sync() {
   return status_.ok() ? synced : status_;
 }
 
-absl::Status SnapshotWriter::Commit() {
+absl::Status SnapshotWriter::Complete() {
   if (!status_.ok()) return status_;
-  CHECK(!committed_) << "second Commit";
   if (!footer_queued_) {
     if (absl::Status status = Finish(); !status.ok()) return status;
   }
   const absl::StatusOr<size_t> written = WriteSome(pending_bytes_);
   if (!written.ok()) return written.status();
-  absl::Status status = file_ != nullptr ? Sync() : absl::OkStatus();
+  const absl::Status synced = file_ != nullptr ? Sync() : absl::OkStatus();
   file_.reset();  // frees a descriptor for the sync of the directory
+  return synced;
+}
+
+absl::StatusOr<std::unique_ptr<SnapshotReader>> SnapshotWriter::OpenReader() const {
+  CHECK(file_ == nullptr && !committed_) << "OpenReader needs Complete without Commit";
+  absl::StatusOr<std::unique_ptr<File>> file = place_.open();
+  if (!file.ok()) return file.status();
+  return SnapshotReader::Open(*std::move(file));
+}
+
+absl::Status SnapshotWriter::Commit() {
+  CHECK(!committed_) << "second Commit";
+  absl::Status status = Complete();
   if (status.ok()) status = Keep(place_.adopt());
   committed_ = status.ok();
   return status;

@@ -16,6 +16,7 @@
 #include "raft/core/snapshot_meta.h"
 #include "raft/storage/file.h"
 #include "raft/storage/snapshot_format.h"
+#include "raft/storage/snapshot_reader.h"
 
 namespace blixard::raft {
 
@@ -40,6 +41,7 @@ class SnapshotWriter {
     std::function<absl::Status()> adopt;                       // it is whole and synced
     std::function<void(const absl::Status& failure)> abandon;  // remove it; OK: no disk failed
     std::function<uint64_t()> free_bytes;                      // room on the disk
+    std::function<absl::StatusOr<std::unique_ptr<File>>()> open = nullptr;  // for reading
   };
 
   SnapshotWriter(std::unique_ptr<File> file, const SnapshotHeader& header, Place place,
@@ -58,13 +60,21 @@ class SnapshotWriter {
   // many were written; fewer than `max_bytes` when nothing more waits.
   absl::StatusOr<size_t> WriteSome(size_t max_bytes);
 
-  // Writes what still waits, syncs, and makes the file one of the store's snapshots. After OK the
-  // snapshot survives a power failure.
+  // Writes what still waits, syncs and closes the file. Without Commit, that is a temporary
+  // snapshot, which the store does not list and its next Open removes.
+  absl::Status Complete();
+  // Reads such a snapshot, also after the writer is destroyed. Thread-safe.
+  absl::StatusOr<std::unique_ptr<SnapshotReader>> OpenReader() const;
+
+  // Completes the file, and makes it one of the store's snapshots. After OK the snapshot survives a
+  // power failure.
   absl::Status Commit();
 
   // kResourceExhausted, with the sizes, unless the disk can take the rest of a stream of
   // `stream_bytes`, and still have `reserves` times reserve_bytes free.
   absl::Status CheckRoomForAll(uint64_t stream_bytes, uint64_t reserves = 1) const;
+  // The free space that this check requires before the first write.
+  uint64_t ComputeRoomForAll(uint64_t stream_bytes, uint64_t reserves) const;
 
   uint64_t stream_bytes() const { return stream_bytes_; }    // taken so far
   uint32_t stream_crc32c() const { return stream_crc32c_; }  // of these

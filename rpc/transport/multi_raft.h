@@ -36,8 +36,10 @@ struct MultiRaftOptions {
   // 1 to 256 each. A group uses at most one thread of each kind at a time.
   size_t protocol_threads = 1;  // more cost CPU time while the groups are idle
   size_t log_threads = 8;
-  size_t apply_threads = 4;     // they also run planners that have `async_planning`
-  size_t snapshot_threads = 2;  // as many again transfer snapshots and prepare log files
+  // They also run planners that have `async_planning`. As many again restore snapshots.
+  size_t apply_threads = 4;
+  // As many again copy databases, and as many transfer snapshots and prepare log files.
+  size_t snapshot_threads = 2;
 
   // Of the applied log entries that all groups keep in memory. Beyond it, those with more than an
   // equal share take a snapshot early.

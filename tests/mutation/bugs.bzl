@@ -1254,7 +1254,8 @@ BUGS = [
         edits = [("raft/runtime:snapshots/snapshot_exchange.cc", "if (!is_blank_ ||", "if (BUG || !is_blank_ ||")],
     ),
 
-    # Checkpoints: D1 snapshots, D2 replay, D3 the database and its log, D4 marks, D5 failures, D6 feature levels.
+    # Checkpoints: D1 snapshots, D2 replay, D3 the database and its log, D4 marks, D5 failures, D6 feature levels,
+    # D7 copies.
     _bug(
         "kD1CheckpointDoesNotSync",
         "a checkpoint does not sync the database",
@@ -1274,8 +1275,13 @@ BUGS = [
         edits = [
             (
                 "raft/runtime:replica/replica_loop_snapshots.cc",
-                "config_.checkpoints && !FullSnapshotIsDue();",
-                "config_.checkpoints && !FullSnapshotIsDue() && !BUG;",
+                "task.is_checkpoint = config_.checkpoints;",
+                "task.is_checkpoint = config_.checkpoints && !BUG;",
+            ),
+            (
+                "raft/runtime:replica/replica_loop_tasks.cc",
+                "if (config_.checkpoints && !task.is_checkpoint) {",
+                "if (config_.checkpoints && !task.is_checkpoint && !BUG) {",
             ),
         ],
     ),
@@ -1285,10 +1291,10 @@ BUGS = [
         tests = ["DurableWorldTest.OneFullSnapshotServesAllWaitingPeers"],
         edits = [
             (
-                "raft/runtime:snapshots/snapshot_exchange.cc",
-                "    if (!std::exchange(current->second.waits_for_full, false) ||",
-                """    if (BUG && current->second.waits_for_full && written.ok()) next = sendings_.end();
-    if (!std::exchange(current->second.waits_for_full, false) ||""",
+                "raft/runtime:snapshots/database_copy.cc",
+                "      peer.is_blocked = false;",
+                """      peer.is_blocked = false;
+      if (BUG) return DeleteFile();""",
             ),
         ],
     ),
@@ -1336,8 +1342,8 @@ BUGS = [
         edits = [
             (
                 "raft/runtime:replica/replica_loop_snapshots.cc",
-                "submitted_.index >= replay_end_;",
-                "(submitted_.index >= replay_end_ || BUG);",
+                "submitted_.index < replay_end_)",
+                "(submitted_.index < replay_end_ && !BUG))",
             ),
             (
                 "raft/runtime:replica/durable_state_machine.cc",
@@ -1422,18 +1428,6 @@ BUGS = [
         ],
     ),
     _bug(
-        "kD4SkipsIdleFullSnapshot",
-        "a full snapshot does not replace the checkpoint of the same entry",
-        tests = ["DurableWorldTest.MemberJoinsAnIdleGroup"],
-        edits = [
-            (
-                "raft/runtime:snapshots/snapshot_saver.cc",
-                "|| !newest->is_checkpoint;",
-                "|| !newest->is_checkpoint || BUG;",
-            ),
-        ],
-    ),
-    _bug(
         "kD4StartsWithoutOption",
         "a start without the option accepts a checkpoint",
         tests = ["DurableWorldTest.RestartsAfterCrashesAndPowerLosses"],
@@ -1505,6 +1499,108 @@ BUGS = [
                 "raft/runtime:replica/restore_state.cc",
                 "restored.ok() && level.raft > 0",
                 "restored.ok() && level.raft > 0 && !(BUG && disk.snapshot->is_checkpoint)",
+            ),
+        ],
+    ),
+    _bug(
+        "kD7CopyStopsCheckpoints",
+        "no checkpoint is taken while a copy is written",
+        tests = [
+            "DatabaseCopyTest.LogLeavesMemoryDuringACopyAndOneCopySuffices",
+            "DurableWorldTest.CopyOutlastsSeveralCheckpointsAndServesARepeatedTransfer",
+        ],
+        edits = [
+            (
+                "raft/runtime:replica/replica_loop_snapshots.cc",
+                "  copy_.Begin(submitted_.index);",
+                "  copy_.Begin(submitted_.index);\n  if (BUG) snapshot_under_way_ = true;",
+            ),
+        ],
+    ),
+    _bug(
+        "kD7CopyKeepsNoLog",
+        "checkpoints delete the log after a copy that is being written",
+        tests = ["DatabaseCopyTest.LogLeavesMemoryDuringACopyAndOneCopySuffices"],
+        edits = [
+            (
+                "raft/runtime:snapshots/database_copy.cc",
+                "lagging_.KeepForCopy(last);",
+                "if (!BUG) lagging_.KeepForCopy(last);",
+            ),
+        ],
+    ),
+    _bug(
+        "kD7ReusesAcrossChange",
+        "an older copy is sent although the members have changed since",
+        tests = ["DatabaseCopyTest.VoterThatIsAddedAgainGetsNoCopyFromBeforeItsRemoval"],
+        edits = [
+            (
+                "raft/runtime:snapshots/database_copy.cc",
+                "= status.configuration_index <= last &&",
+                "= (BUG || status.configuration_index <= last) &&",
+            ),
+        ],
+    ),
+    _bug(
+        "kD7ReusesWithoutLog",
+        "a copy is kept although the log no longer reaches it",
+        tests = ["DatabaseCopyTest.CopyIsDeletedWhenTheKeptLogNoLongerReachesIt"],
+        edits = [
+            (
+                "raft/runtime:snapshots/database_copy.cc",
+                "lagging_.HasLogAfter(last);",
+                "(BUG || lagging_.HasLogAfter(last));",
+            ),
+        ],
+    ),
+    _bug(
+        "kD7AnnouncesCheckpoint",
+        "an older copy is announced as the newer checkpoint",
+        tests = ["DatabaseCopyTest.BrokenTransferReusesItsCopyAndIsFedAtOnce"],
+        edits = [
+            (
+                "raft/runtime:snapshots/snapshot_exchange.cc",
+                "if (last.index < sending.message.log.index)",
+                "if (last.index < sending.message.log.index && !BUG)",
+            ),
+        ],
+    ),
+    _bug(
+        "kD7FeedsLate",
+        "no feed follows the acknowledgement of an older copy",
+        tests = ["DatabaseCopyTest.BrokenTransferReusesItsCopyAndIsFedAtOnce"],
+        edits = [
+            (
+                "raft/runtime:snapshots/lagging_peers.cc",
+                "if (status.match >= peer.announcement->log.index)",
+                "if (!BUG && status.match >= peer.announcement->log.index)",
+            ),
+        ],
+    ),
+    _bug(
+        "kD7CopiesForNobody",
+        "a copy goes on although no peer waits for it",
+        tests = [
+            "DatabaseCopyTest.CopyForARemovedMemberIsCancelledAndDelaysNoOther",
+            "DurableWorldTest.CopyIsCancelledWhenItsLeaderStepsDown",
+        ],
+        edits = [
+            (
+                "raft/runtime:snapshots/database_copy.cc",
+                "if (peers_.empty()) is_cancelled_",
+                "if (peers_.empty() && !BUG) is_cancelled_",
+            ),
+        ],
+    ),
+    _bug(
+        "kD7HandsOverWithoutRoom",
+        "a leader without room for a copy hands over to a voter that has none either",
+        tests = ["DatabaseCopyTest.LeaderWithoutRoomHandsOverOnlyToAVoterWithRoom"],
+        edits = [
+            (
+                "raft/runtime:replica/succession.cc",
+                "copy_bytes_ = needed_bytes;",
+                "copy_bytes_ = BUG ? 0 : needed_bytes;",
             ),
         ],
     ),
@@ -1697,7 +1793,8 @@ BUGS = [
         ],
     ),
 
-    # Forwarded proposals: P1 at most once, P2 a refusal is final, P3 an outcome reaches only its own caller.
+    # Forwarded proposals: P1 at most once, P2 a refusal is final, P3 an outcome reaches only its own caller,
+    # P4 only a lost note makes it unknown, P5 only members propose.
     _bug(
         "kP1TakesRepeatedNote",
         "the leader does not check the sequence number",
@@ -1708,8 +1805,8 @@ BUGS = [
         edits = [
             (
                 "raft/runtime:replica/proposal_forwarder.cc",
-                "if (note.values[1] <= last->second) return OnQuery(note);",
-                "if (note.values[1] <= last->second && !BUG) return OnQuery(note);",
+                "if (note.values[1] <= peer->second.received) return OnQuery(note);",
+                "if (note.values[1] <= peer->second.received && !BUG) return OnQuery(note);",
             ),
         ],
     ),
@@ -1744,10 +1841,10 @@ BUGS = [
         edits = [
             (
                 "raft/runtime:replica/proposal_forwarder.cc",
-                """  const auto last = last_sequences_.find(note.peer);
+                """  const auto peer = peers_.find(note.peer);
 """,
-                """  const auto last = last_sequences_.find(note.peer);
-  if (BUG && last != last_sequences_.end() && note.values[1] <= last->second)
+                """  const auto peer = peers_.find(note.peer);
+  if (BUG && peer != peers_.end() && note.values[1] <= peer->second.received)
     return Answer({note.peer, note.values[2]}, ProposalEnd::kRefused, absl::StatusCode::kOk, {});
 """,
             ),
@@ -1763,8 +1860,8 @@ BUGS = [
         edits = [
             (
                 "raft/runtime:replica/proposal_forwarder.cc",
-                "EndWith(*overdue.proposal, ProposalEnd::kUnknown,",
-                "EndWith(*overdue.proposal, BUG ? ProposalEnd::kRefused : ProposalEnd::kUnknown,",
+                "sent_bytes_ -= sent.proposal->request.size();\n    EndWith(*sent.proposal, ProposalEnd::kUnknown,",
+                "sent_bytes_ -= sent.proposal->request.size();\n    EndWith(*sent.proposal, BUG ? ProposalEnd::kRefused : ProposalEnd::kUnknown,",
             ),
         ],
     ),
@@ -1789,6 +1886,60 @@ BUGS = [
                 "raft/runtime:replica/proposal_forwarder.cc",
                 "const auto found = std::ranges::find(",
                 "const auto found = BUG ? sent_.begin() : std::ranges::find(",
+            ),
+        ],
+    ),
+    _bug(
+        "kP4ExpiresWhileHeld",
+        "a proposal ends as unknown although the leader holds it",
+        tests = [
+            "ForwardingTest.ProposalsWaitAsLongAsTheLeaderHoldsThem",
+            "OverloadWorldTest.LongQueueAtTheLeaderMakesNoProposalUnknown",
+        ],
+        edits = [
+            (
+                "raft/runtime:replica/proposal_forwarder.cc",
+                "if (oldest_held == 0) return;",
+                "if (oldest_held == 0 || BUG) return;",
+            ),
+        ],
+    ),
+    _bug(
+        "kP4RenewsLostNotes",
+        "any answer of the leader renews every deadline",
+        tests = ["ForwardingTest.LostNotesEndAsUnknownWhileTheLeaderHoldsOthers"],
+        edits = [
+            (
+                "raft/runtime:replica/proposal_forwarder.cc",
+                "if (sent.sequence >= oldest_held && sent.sequence <= newest)",
+                "if (BUG || (sent.sequence >= oldest_held && sent.sequence <= newest))",
+            ),
+        ],
+    ),
+    _bug(
+        "kP4IgnoresFullLink",
+        "a proposal is sent although its link has no room",
+        tests = [
+            "ForwardingTest.ProposalsWaitForRoomOnTheLinkAndThenGetTheirWholeDeadline",
+            "OverloadWorldTest.ProposalsWaitForAFullLink",
+        ],
+        edits = [
+            (
+                "raft/runtime:replica/proposal_forwarder.cc",
+                "return backlog == ForwardBacklog::kShort ||",
+                "return BUG || backlog == ForwardBacklog::kShort ||",
+            ),
+        ],
+    ),
+    _bug(
+        "kP5TakesFromRemovedMember",
+        "the leader takes a removed member's proposal",
+        tests = ["ForwardingTest.RemovedMembersProposalIsRefused"],
+        edits = [
+            (
+                "raft/runtime:replica/proposal_forwarder.cc",
+                "if (!node_.configuration().HasMember(note.peer))",
+                "if (!BUG && !node_.configuration().HasMember(note.peer))",
             ),
         ],
     ),

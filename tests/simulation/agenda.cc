@@ -9,9 +9,9 @@ namespace blixard::raft {
 
 absl::string_view EventName(EventKind kind) {
   static constexpr std::array<absl::string_view, static_cast<size_t>(EventKind::kCount)> kNames = {
-      "tick",      "deliver", "frame",   "appends",      "applies",    "plan",        "prepare",
-      "snapshots", "courier", "restart", "fault_begins", "fault_ends", "operator",    "begin",
-      "request",   "answer",  "timeout", "heal",         "look",       "foreign_tick"};
+      "tick",      "deliver", "frame",   "appends", "applies",      "plan",       "prepare",
+      "snapshots", "copy",    "courier", "restart", "fault_begins", "fault_ends", "operator",
+      "begin",     "request", "answer",  "timeout", "heal",         "look",       "foreign_tick"};
   return kNames[static_cast<size_t>(kind)];
 }
 

@@ -18,6 +18,7 @@ enum class EventKind : uint8_t {
   kPlan,            // likewise
   kPrepare,         // likewise
   kSnapshots,       // likewise
+  kCopy,            // likewise
   kCourier,         // likewise
   kRestart,         // a = replica
   kFaultBegins,     // b = place in the schedule

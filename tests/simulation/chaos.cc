@@ -27,6 +27,12 @@ void Chaos::Begin(const Fault& fault) {
     case FaultKind::kClockDrift:
       machine.clock.SetPace(parts_.agenda.now(), static_cast<int64_t>(fault.amount));
       return;
+    case FaultKind::kOverload:
+      ++machine.replica->overload().queue;
+      return;
+    case FaultKind::kBusyLink:
+      ++machine.replica->overload().links;
+      return;
     case FaultKind::kClockJump:
       if (machine.replica->running() && machine.paused_until <= parts_.agenda.now()) {
         machine.replica->JumpAhead(static_cast<uint32_t>(fault.amount));
@@ -56,6 +62,15 @@ void Chaos::End(const Fault& fault) {
       return;
     case FaultKind::kSlowApplies:
       machine.applies_slower -= static_cast<int64_t>(fault.amount) * kMillisecond;
+      return;
+    case FaultKind::kSlowCopies:
+      machine.copies_slower -= static_cast<int64_t>(fault.amount) * kMillisecond;
+      return;
+    case FaultKind::kOverload:
+      --machine.replica->overload().queue;
+      return;
+    case FaultKind::kBusyLink:
+      --machine.replica->overload().links;
       return;
     case FaultKind::kBusySlots:
       return machine.replica->OccupyTransferSlots(false);
@@ -175,6 +190,9 @@ bool Chaos::TroublesDatabase(const Fault& fault) {
       return true;
     case FaultKind::kSlowApplies:
       machine.applies_slower += static_cast<int64_t>(fault.amount) * kMillisecond;
+      return true;
+    case FaultKind::kSlowCopies:
+      machine.copies_slower += static_cast<int64_t>(fault.amount) * kMillisecond;
       return true;
     case FaultKind::kBusySlots:
       machine.replica->OccupyTransferSlots(true);

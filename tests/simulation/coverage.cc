@@ -73,6 +73,8 @@ absl::string_view RareName(Rare rare) {
       "forwarded_committed",
       "forwarded_refused",
       "forwarded_unknown",
+      "proposals_queued",
+      "link_full",
       "request_repeated",
       "session_lost",
       "outcome_unknown",
@@ -89,7 +91,7 @@ absl::string_view RareName(Rare rare) {
       "removal_told",
       "checkpoint_taken",
       "full_snapshot_taken",
-      "full_replaces_checkpoint",
+      "copy_of_checkpointed_entry",
       "entry_replayed",
       "outcomes_pruned",
       "database_tail_lost",
@@ -106,9 +108,13 @@ absl::string_view RareName(Rare rare) {
       "checkpoint_found_after_wait",
       "full_snapshot_shared",
       "full_wanted_during_replay",
-      "outcomes_gone",
+      "copy_slowed",
+      "copy_outlasted_checkpoints",
+      "older_copy_sent",
+      "copy_cancelled",
       "database_restored_at_start",
-      "failed_database_sync_stop"};
+      "failed_database_sync_stop",
+      "outcomes_gone"};
   return kNames[static_cast<size_t>(rare)];
 }
 

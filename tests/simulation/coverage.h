@@ -81,6 +81,8 @@ enum class Rare : uint8_t {
   kForwardedCommitted,
   kForwardedRefused,  // by the leader
   kForwardedUnknown,
+  kProposalsQueued,  // at an overloaded leader
+  kLinkFull,         // a forwarded proposal waited for room
   kRequestRepeated,  // a request id came again and was not applied twice
   kSessionLost,      // it was evicted
   kOutcomeUnknown,
@@ -97,9 +99,9 @@ enum class Rare : uint8_t {
   kRemovalTold,
   // Only in worlds with databases.
   kCheckpointTaken,
-  kFullSnapshotTaken,       // of a database
-  kFullReplacesCheckpoint,  // of the same entry
-  kEntryReplayed,           // from its stored outcomes
+  kFullSnapshotTaken,  // of a database
+  kCopyOfCheckpointedEntry,
+  kEntryReplayed,  // from its stored outcomes
   kOutcomesPruned,
   kDatabaseTailLost,
   kDatabaseRestored,
@@ -114,11 +116,16 @@ enum class Rare : uint8_t {
   // A few hundred random seeds can miss these, so durable_world_test.cc aims at each of them.
   kCheckpointDuringReplay,
   kCheckpointFoundAfterWait,  // by a transfer that had waited, e.g. for its slot
-  kFullSnapshotShared,        // a second transfer waited for it
+  kFullSnapshotShared,        // by two peers
   kFullWantedDuringReplay,
-  kOutcomesGone,  // a fallback needed outcomes that a restore had deleted
+  kCopySlowed,
+  kCopyOutlastedCheckpoints,  // two or more
+  kOlderCopySent,             // than the checkpoint that the core named
+  kCopyCancelled,
   kDatabaseRestoredAtStart,
   kFailedDatabaseSyncStop,
+  // It needs a damaged snapshot whose announcement was lost.
+  kOutcomesGone,  // a fallback needed outcomes that a restore had deleted
   kCount,
 };
 

@@ -98,7 +98,7 @@ TEST(DurableWorldTest, DamagedCheckpointFallsBackToTheOlderOne) {
   scenario.Expect({Rare::kSnapshotSetAside, Rare::kOutcomesPruned, Rare::kCheckpointDuringReplay});
 }
 
-TEST(DurableWorldTest, FallbackFromARestoredSnapshotNeedsANewReplica) {
+TEST(DurableWorldTest, NewMemberRestoresItsCopyAgainAfterAPowerLoss) {
   constexpr uint64_t kMachines = 0b11111;  // cuts off the clients
   DatabaseScenario scenario{.seeds = 8, .chaos = 25 * kSecond};
   scenario.faults = {{.time = 9 * kSecond,
@@ -107,18 +107,12 @@ TEST(DurableWorldTest, FallbackFromARestoredSnapshotNeedsANewReplica) {
                       .amount = kMachines},
                      {.time = 10 * kSecond, .kind = FaultKind::kLoseDisk}};
   scenario.AddForEachVoter(
-      {.time = 16 * kSecond, .duration = kSecond / 2, .kind = FaultKind::kProcessEnd});
-  for (const uint32_t replica : {1, 2}) {
-    scenario.faults.push_back({.time = (18 + 2 * VirtualTime{replica}) * kSecond,
-                               .duration = kSecond / 10,
-                               .kind = FaultKind::kHarmSnapshot,
-                               .a = replica});
-  }
-  scenario.Expect({Rare::kDatabaseRestoredAtStart, Rare::kOutcomesGone});
+      {.time = 16 * kSecond, .duration = kSecond / 2, .kind = FaultKind::kCrash});
+  scenario.Expect({Rare::kDatabaseRestoredAtStart});
 }
 
 TEST(DurableWorldTest, MemberJoinsAnIdleGroup) {
-  DatabaseScenario{}.Expect({Rare::kIdleGroupJoined, Rare::kFullReplacesCheckpoint});
+  DatabaseScenario{}.Expect({Rare::kIdleGroupJoined, Rare::kCopyOfCheckpointedEntry});
 }
 
 TEST(DurableWorldTest, OneFullSnapshotServesAllWaitingPeers) {
@@ -136,6 +130,25 @@ TEST(DurableWorldTest, CheckpointCompletesWhileATransferWaitsForItsSlot) {
   scenario.AddForEachVoter(
       {.time = 10 * kSecond, .duration = 14 * kSecond, .kind = FaultKind::kBusySlots});
   scenario.Expect({Rare::kCheckpointFoundAfterWait});
+}
+
+// The transfer breaks, because the member crashes at some point while its copy is written.
+TEST(DurableWorldTest, CopyOutlastsSeveralCheckpointsAndServesARepeatedTransfer) {
+  DatabaseScenario scenario{.seeds = 8, .chaos = 32 * kSecond};
+  scenario.faults = {{.time = 10 * kSecond, .kind = FaultKind::kLoseDisk},
+                     {.time = 16 * kSecond, .duration = 10 * kSecond, .kind = FaultKind::kCrash}};
+  scenario.AddForEachVoter(
+      {.time = kSecond, .duration = 15 * kSecond, .kind = FaultKind::kSlowCopies, .amount = 7000});
+  scenario.Expect({Rare::kCopyOutlastedCheckpoints, Rare::kOlderCopySent});
+}
+
+TEST(DurableWorldTest, CopyIsCancelledWhenItsLeaderStepsDown) {
+  DatabaseScenario scenario;
+  scenario.faults = {{.time = 10 * kSecond, .kind = FaultKind::kLoseDisk}};
+  scenario.AddForEachVoter(
+      {.time = kSecond, .duration = 14 * kSecond, .kind = FaultKind::kSlowCopies, .amount = 6000});
+  scenario.AddForEachVoter({.time = 14 * kSecond, .kind = FaultKind::kTransferLeader}, kSecond);
+  scenario.Expect({Rare::kCopyCancelled});
 }
 
 TEST(DurableWorldTest, LeaderFinishesItsReplayBeforeAFullSnapshot) {

@@ -41,11 +41,14 @@ constexpr std::array<KindRow, kFaultKinds> kRows = {{
     {"change_members", 8, 0, 0, UINT32_MAX},
     {"transfer_leader", 4, 0, 0, 0},
     {"forget_leader", 2, 0, 0, 0},
-    {"foreign_disk", 0, 0, 0, 0},            // see AddFoundingFaults
-    {"empty_disks", 0, 0, 0, 0},             // see AddEmptyDiskFaults
+    {"foreign_disk", 0, 0, 0, 0},         // see AddFoundingFaults
+    {"empty_disks", 0, 0, 0, 0},          // see AddEmptyDiskFaults
+    {"overload", 0, 14 * kSecond, 0, 0},  // see AddOverloadFaults, also for the next one
+    {"busy_link", 0, 4 * kSecond, 0, 0},
     {"fail_execute", 0, 2 * kSecond, 1, 8},  // see AddDatabaseFaults, also for those below
     {"fail_database_sync", 0, 2 * kSecond, 1, 1},
     {"slow_applies", 0, 8 * kSecond, 200, 1400},
+    {"slow_copies", 0, 10 * kSecond, 2000, 6000},
     {"busy_slots", 0, 15 * kSecond, 0, 0},
     {"harm_snapshot", 0, kSecond, 0, UINT32_MAX},
 }};
@@ -117,7 +120,7 @@ void AddDatabaseFaults(const FaultScheduleOptions& options, std::vector<Fault>& 
   for (uint64_t episodes = 1 + random.Below(5); episodes > 0; --episodes) {
     const auto time = static_cast<VirtualTime>(random.Below(static_cast<uint64_t>(options.until)));
     const auto replica = static_cast<uint32_t>(random.Below(std::min(options.replicas, 3U)));
-    switch (random.Below(6)) {
+    switch (random.Below(7)) {
       case 0:
         draw(kFailExecute, time, replica);
         break;
@@ -136,6 +139,11 @@ void AddDatabaseFaults(const FaultScheduleOptions& options, std::vector<Fault>& 
         draw_for_all(kSlowApplies, time + (5 * kSecond));
         draw_for_all(kProcessEnd, time + (5 * kSecond));
         break;
+      case 5:  // checkpoints overtake a new member's copy, and its transfer breaks
+        draw_for_all(kSlowCopies, time);
+        draw(kLoseDisk, time, replica);
+        draw(kPause, time + static_cast<VirtualTime>(3 + random.Below(5)) * kSecond, replica);
+        break;
       default:  // without clients, the restart after a new member restores its full snapshot
         add({.time = time,
              .duration = 8 * kSecond,
@@ -145,6 +153,22 @@ void AddDatabaseFaults(const FaultScheduleOptions& options, std::vector<Fault>& 
         draw_for_all(kProcessEnd, time + (3 * kSecond));
         draw(kHarmSnapshot, time + (8 * kSecond), (replica + 1) % options.replicas);
         break;
+    }
+  }
+}
+
+// On all machines, to include the leader.
+void AddOverloadFaults(const FaultScheduleOptions& options, std::vector<Fault>& faults) {
+  memory::SplitMix random(options.seed ^ 0x6f766572);
+  for (const FaultKind kind : {FaultKind::kOverload, FaultKind::kBusyLink}) {
+    if (random.Below(3) != 0) continue;
+    Fault fault = {
+        .time = static_cast<VirtualTime>(random.Below(static_cast<uint64_t>(options.until))),
+        .kind = kind};
+    DrawExtent(random, options, fault);
+    for (; fault.a < options.replicas; ++fault.a) {
+      fault.b = (fault.a + 1) % options.replicas;
+      faults.push_back(fault);
     }
   }
 }
@@ -224,6 +248,7 @@ std::vector<Fault> DrawFaults(const FaultScheduleOptions& options) {
     if (now >= options.until) {
       if (options.has_databases) AddDatabaseFaults(options, faults);
       if (options.awaited_founders > 0) AddEmptyDiskFaults(options, faults);
+      if (options.forwards_proposals) AddOverloadFaults(options, faults);
       AddFoundingFaults(options, faults);
       return faults;
     }

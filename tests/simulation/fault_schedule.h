@@ -40,10 +40,14 @@ enum class FaultKind : uint8_t {
   kForgetLeader,    // a forgets its leader
   kForeignDisk,     // a runs on the disk of another group, drawn from `amount`
   kEmptyDisks,      // a majority of the founders, from a on, runs on empty disks
+  // Only in worlds that forward proposals.
+  kOverload,  // while a leads, its proposals stay in its queue
+  kBusyLink,  // other groups fill a's room for forwarded proposals
   // Only in worlds with databases.
   kFailExecute,       // one of the next transactions (amount) of a's database fails
   kFailDatabaseSync,  // likewise, of its syncs
   kSlowApplies,       // a takes `amount` milliseconds longer for each batch of entries
+  kSlowCopies,        // likewise, for each copy of its database
   kBusySlots,         // other groups hold all of a's transfer slots
   kHarmSnapshot,      // as kHarmDisk, in a's newest snapshot
   kCount,
@@ -77,6 +81,7 @@ struct FaultScheduleOptions {
   bool good_clocks = false;  // all count nearly the same time
   bool has_databases = false;
   uint32_t awaited_founders = 0;  // how many the first election needs; 0: a majority suffices
+  bool forwards_proposals = false;
 };
 
 // By time. Every fault is over by itself; the world ends what is left when it heals.

@@ -18,7 +18,8 @@ std::vector<Fault> Draw(uint64_t seed, bool good_clocks = false) {
                      .until = kUntil,
                      .good_clocks = good_clocks,
                      .has_databases = seed % 4 == 1,
-                     .awaited_founders = seed % 2 == 1 ? 3U : 0U});
+                     .awaited_founders = seed % 2 == 1 ? 3U : 0U,
+                     .forwards_proposals = seed % 3 == 0});
 }
 
 std::string Printed(const std::vector<Fault>& faults) {

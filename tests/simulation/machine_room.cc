@@ -218,6 +218,8 @@ void MachineRoom::Repair() {
     machine.clock.SetPace(parts_.agenda.now(), 1000);
     machine.disk_slower = 0;
     machine.applies_slower = 0;
+    machine.copies_slower = 0;
+    machine.replica->overload() = {};
     machine.replica->FreeTransferSlots();
     machine.replica->database().FailCommit(0);
     machine.replica->database().FailSync(0);

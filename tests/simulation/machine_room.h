@@ -30,6 +30,7 @@ struct Machine {
   LocalClock clock;
   VirtualTime disk_slower = 0;
   VirtualTime applies_slower = 0;
+  VirtualTime copies_slower = 0;
   VirtualTime down_for = kSecond;     // when the process stops by itself
   uint32_t full = 0;                  // faults that fill the disk
   bool runs_foreign_replica = false;  // so its own cannot start

@@ -260,6 +260,7 @@ void VirtualReplica::End() {
   applies_.clear();
   appends_.clear();
   snapshot_tasks_.clear();
+  copy_task_.reset();
   to_send_.clear();
   frames_.clear();
   batch_ = {};
@@ -294,6 +295,9 @@ void VirtualReplica::OnRemoved() { surroundings_.OnToldOfRemoval(id()); }
 void VirtualReplica::Tick() {
   loop_->succession().set_lacks_space(storage_->space_is_low());
   TrimKeptLog();
+  // The clients write too little for several checkpoints during one copy.
+  if (copy_task_.has_value())
+    batch_.requests.push_back({.kind = ReplicaRequest::Kind::kTakeSnapshot});
   if (exchange_->is_active()) {
     exchange_->Tick();
     NoteSnapshots();  // a tick can complete a paced transfer
@@ -369,7 +373,9 @@ void VirtualReplica::WakeCourier() {
 
 void VirtualReplica::FillBatch() {
   const Inbox::Wants wants = loop_->wants();
-  if (wants.proposals) batch_.proposals.swap(waiting_);
+  const bool is_overloaded = overload_.queue > 0 && node().role() == Role::kLeader;
+  if (is_overloaded && !waiting_.empty()) coverage_.Hit(Rare::kProposalsQueued);
+  if (wants.proposals && !is_overloaded) batch_.proposals.swap(waiting_);
   if (wants.reads) batch_.reads.swap(waiting_reads_);
 }
 
@@ -388,7 +394,12 @@ void VirtualReplica::TakeWork() {
   for (SnapshotTask& task : loop_->snapshot_tasks()) {
     const bool sends = task.is_for_exchange();
     if (task.kind == SnapshotTask::Kind::kSend) CheckSnapshotSend(task);
-    (sends ? to_send_ : snapshot_tasks_).push_back(std::move(task));
+    if (task.kind == SnapshotTask::Kind::kResume) CheckResume(task);
+    if (task.kind == SnapshotTask::Kind::kCopy) {
+      TakeCopy(std::move(task));
+    } else {
+      (sends ? to_send_ : snapshot_tasks_).push_back(std::move(task));
+    }
   }
   loop_->snapshot_tasks().clear();
   if (!to_send_.empty()) WakeCourier();
@@ -451,7 +462,16 @@ void VirtualReplica::Outlet::Send(const Message& message) {
   if (IsPeerNote(message) && ReadPeerNote(message).kind == PeerNote::Kind::kFitnessQuery &&
       replica_.node().last_index() == LogIndex{0})
     replica_.coverage_.Hit(Rare::kOriginAsked);
+  if (IsPeerNote(message) && ReadPeerNote(message).kind == PeerNote::Kind::kProposal &&
+      replica_.overload_.links > 0)
+    replica_.checks_.Fail("a proposal is forwarded although its link has no room");
   replica_.surroundings_.Send(message);
+}
+
+ForwardBacklog VirtualReplica::Outlet::forward_backlog(ReplicaId /*peer*/) const {
+  if (replica_.overload_.links == 0) return ForwardBacklog::kShort;
+  replica_.coverage_.Hit(Rare::kLinkFull);
+  return ForwardBacklog::kFull;
 }
 
 void VirtualReplica::Outlet::SendFrame(ReplicaId to, absl::string_view frame) {

@@ -76,6 +76,7 @@ class ReplicaSurroundings : public Transport, public StageClock, public AnswerTa
   virtual void SchedulePlan(ReplicaId replica) = 0;
   virtual void SchedulePrepare(ReplicaId replica) = 0;
   virtual void ScheduleSnapshots(ReplicaId replica) = 0;
+  virtual void ScheduleCopy(ReplicaId replica) = 0;
   virtual void ScheduleCourier(ReplicaId replica) = 0;
   virtual void SendPiece(const SnapshotPiece& piece) = 0;
   virtual void OnToldOfRemoval(ReplicaId replica) = 0;
@@ -154,6 +155,7 @@ class VirtualReplica : private LeadershipListener {
   void RunPlan();
   void RunPrepare();
   void RunSnapshots();
+  void RunCopy();
   void RunCourier();
   void DeliverPiece(const std::string& frame);
 
@@ -162,6 +164,12 @@ class VirtualReplica : private LeadershipListener {
   // Other groups of its process take all transfer slots, or give them back. Calls nest.
   void OccupyTransferSlots(bool occupies);
   void FreeTransferSlots();
+  // How many faults hold up its proposals in each place.
+  struct Overload {
+    int queue = 0;
+    int links = 0;
+  };
+  Overload& overload() { return overload_; }
 
   // The disk is another one, and empty, and so is the database: from now on the replica waits to be
   // added to a group. Not while it runs.
@@ -219,6 +227,8 @@ class VirtualReplica : private LeadershipListener {
   void CheckFreeze(const ApplyTask& task);
   void CheckSnapshotWrite(const SnapshotMeta& meta);
   void NoteFullWanted();
+  void TakeCopy(SnapshotTask task);
+  void CheckResume(const SnapshotTask& task);
 
   // virtual_replica_feeds.cc
   void TrimKeptLog();
@@ -233,6 +243,7 @@ class VirtualReplica : private LeadershipListener {
     void Flush() override {}
     void SendFrame(ReplicaId to, absl::string_view frame) override;
     std::vector<ReplicaId> ListConfiguredPeers() const override;
+    ForwardBacklog forward_backlog(ReplicaId peer) const override;
     TransferSlots* transfer_slots() override {
       return replica_.options_.has_transfer_slots ? &replica_.slots_ : nullptr;
     }
@@ -254,6 +265,7 @@ class VirtualReplica : private LeadershipListener {
   TransferSlots slots_;
   std::list<TransferSlots::Ticket> other_groups_tickets_;
   int slot_occupations_ = 0;
+  Overload overload_;
   RequestDesk desk_;
   uint32_t life_ = 0;
   bool has_stored_proposal_ = false;
@@ -284,13 +296,16 @@ class VirtualReplica : private LeadershipListener {
   PlanTask* plan_ = nullptr;      // waiting for the planner
   Term applied_term_;             // of the last applied entry
   SnapshotTasks snapshot_tasks_;  // for the saver
-  SnapshotTasks to_send_;         // for the exchange, like what follows
+  std::optional<SnapshotTask> copy_task_;
+  int checkpoints_during_copy_ = 0;
+  ReplicaId copy_receiver_ = kNoReplica;  // the latest peer that was sent the latest copy
+  SnapshotTasks to_send_;                 // for the exchange, like what follows
   std::vector<std::string> frames_;
   bool is_ending_ = false;  // its last words reach nobody
   bool courier_wakes_ = false;
   bool is_feeding_ = false;               // the exchange executes a kFeed task
   bool preparing_ = false;                // a segment is being made ahead
-  bool is_full_snapshot_wanted_ = false;  // since the last one was taken
+  bool is_full_snapshot_wanted_ = false;  // since the replica started
 };
 
 }  // namespace blixard::raft

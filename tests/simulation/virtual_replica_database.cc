@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "raft/core/configuration_codec.h"
 #include "tests/simulation/durable_kv_state_machine.h"
 #include "tests/simulation/virtual_replica.h"
 #include "tests/simulation/wrong_starts.h"
@@ -67,18 +68,47 @@ void VirtualReplica::CheckFreeze(const ApplyTask& task) {
 // Before the saver executes it.
 void VirtualReplica::CheckSnapshotWrite(const SnapshotMeta& meta) {
   if (!has_database()) return;
-  if (meta.is_checkpoint) return coverage_.Hit(Rare::kCheckpointTaken);
-  checks_.Require(std::exchange(is_full_snapshot_wanted_, false),
-                  "a full snapshot is taken although no peer needs one", id(), meta.last.index);
+  checks_.Require(meta.is_checkpoint, "a periodic snapshot copies the database", id(),
+                  meta.last.index);
+  coverage_.Hit(Rare::kCheckpointTaken);
+  if (copy_task_.has_value() && ++checkpoints_during_copy_ == 2)
+    coverage_.Hit(Rare::kCopyOutlastedCheckpoints);
+}
+
+void VirtualReplica::TakeCopy(SnapshotTask task) {
+  const EntryId last = task.meta.last;
+  checks_.Require(is_full_snapshot_wanted_, "a database is copied although no peer needs it", id(),
+                  last.index);
+  checks_.Require(!copy_task_.has_value(), "two copies are written at once", id(), last.index);
   coverage_.Hit(Rare::kFullSnapshotTaken);
-  const std::optional<SnapshotMeta> newest = snapshots_->newest();
-  if (newest.has_value() && newest->is_checkpoint && newest->last == meta.last) {
-    coverage_.Hit(Rare::kFullReplacesCheckpoint);
-  }
+  if (snapshots_->newest().value_or(SnapshotMeta{}).last == last)
+    coverage_.Hit(Rare::kCopyOfCheckpointedEntry);
+  copy_task_ = std::move(task);
+  checkpoints_during_copy_ = 0;
+  copy_receiver_ = kNoReplica;
+  surroundings_.ScheduleCopy(id());
+}
+
+void VirtualReplica::RunCopy() {
+  const SnapshotEvent& event = batch_.snapshot_events.emplace_back(saver_->Execute(*copy_task_));
+  if (absl::IsCancelled(event.status)) coverage_.Hit(Rare::kCopyCancelled);
+  copy_task_.reset();
+  Round();
+}
+
+void VirtualReplica::CheckResume(const SnapshotTask& task) {
+  if (task.copy == nullptr) return;
+  const ReplicaId earlier = std::exchange(copy_receiver_, task.message.to);
+  if (earlier != kNoReplica && earlier != task.message.to) coverage_.Hit(Rare::kFullSnapshotShared);
+  const SnapshotMeta& copy = task.copy->meta();
+  if (copy.last.index >= task.message.log.index) return;
+  coverage_.Hit(Rare::kOlderCopySent);
+  checks_.Require(Encode(copy.configuration) == task.message.payload.view(),
+                  "a copy is sent although the members have changed since", id(), copy.last.index);
 }
 
 void VirtualReplica::NoteFullWanted() {
-  if (std::exchange(is_full_snapshot_wanted_, true)) coverage_.Hit(Rare::kFullSnapshotShared);
+  is_full_snapshot_wanted_ = true;
   if (is_replaying()) coverage_.Hit(Rare::kFullWantedDuringReplay);
 }
 

@@ -87,11 +87,6 @@ bool HasTransferSlots(const WorldOptions& options) {
   return HasDatabases(options) && options.seed % 3 != 0;
 }
 
-// The placement service has its own forwarding.
-bool ForwardsProposals(const WorldOptions& options) {
-  return options.state.make == nullptr && memory::SplitMix(options.seed ^ 0x666f7277).Below(3) == 0;
-}
-
 bool IsTieBreaker(const WorldOptions& options, uint32_t index) {
   return index == 2 && memory::SplitMix(options.seed ^ 0x746965).Below(6) == 0;
 }
@@ -126,6 +121,7 @@ class World final : public ReplicaSurroundings {
   void SchedulePlan(ReplicaId replica) override;
   void SchedulePrepare(ReplicaId replica) override;
   void ScheduleSnapshots(ReplicaId replica) override;
+  void ScheduleCopy(ReplicaId replica) override;
   void ScheduleCourier(ReplicaId replica) override;
 
  private:
@@ -268,6 +264,7 @@ void World::Handle(const Event& event) {
     case EventKind::kPlan:
     case EventKind::kPrepare:
     case EventKind::kSnapshots:
+    case EventKind::kCopy:
     case EventKind::kCourier:
     case EventKind::kRestart:
     case EventKind::kRequestArrives:
@@ -359,6 +356,9 @@ void World::HandleWork(const Event& event, EventKind kind) {
       break;
     case EventKind::kSnapshots:
       replica.RunSnapshots();
+      break;
+    case EventKind::kCopy:
+      replica.RunCopy();
       break;
     default:
       replica.RunCourier();
@@ -459,6 +459,13 @@ void World::SchedulePrepare(ReplicaId replica) {
 
 void World::ScheduleSnapshots(ReplicaId replica) {
   ScheduleWork(replica, EventKind::kSnapshots, DiskTime(replica, DrawMicroseconds(500, 100'000)));
+}
+
+void World::ScheduleCopy(ReplicaId replica) {
+  const VirtualTime slower = room_.of(replica).copies_slower;
+  if (slower > 0) coverage_.Hit(Rare::kCopySlowed);
+  ScheduleWork(replica, EventKind::kCopy,
+               slower + DiskTime(replica, DrawMicroseconds(500, 100'000)));
 }
 
 void World::ScheduleCourier(ReplicaId replica) {
@@ -684,6 +691,11 @@ bool AwaitsAllFounders(const WorldOptions& options) {
          memory::SplitMix(options.seed ^ 0x6177616974).Below(3) != 0;
 }
 
+// The placement service has its own forwarding.
+bool ForwardsProposals(const WorldOptions& options) {
+  return options.state.make == nullptr && memory::SplitMix(options.seed ^ 0x666f7277).Below(3) == 0;
+}
+
 uint64_t DatabaseSeed(uint64_t number) {
   return kFirstDatabaseSeed + (number / kDatabaseSeedsPerBlock * kSeedsPerBlock) +
          (number % kDatabaseSeedsPerBlock);
@@ -696,7 +708,8 @@ std::vector<Fault> WorldFaults(const WorldOptions& options) {
                      .until = options.chaos,
                      .good_clocks = ElectionsOf(options).lease.enabled,
                      .has_databases = HasDatabases(options),
-                     .awaited_founders = AwaitsAllFounders(options) ? VotersOf(options) : 0});
+                     .awaited_founders = AwaitsAllFounders(options) ? VotersOf(options) : 0,
+                     .forwards_proposals = ForwardsProposals(options)});
 }
 
 WorldResult RunWorld(const WorldOptions& options) {

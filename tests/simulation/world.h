@@ -51,6 +51,9 @@ uint64_t DatabaseSeed(uint64_t number);
 // founded.
 bool AwaitsAllFounders(const WorldOptions& options);
 
+// Whether followers forward proposals. So they do in a third of the seeds.
+bool ForwardsProposals(const WorldOptions& options);
+
 // The schedule of a seed.
 std::vector<Fault> WorldFaults(const WorldOptions& options);
 

@@ -23,6 +23,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr double kMemoryTargetMib = 256;
+constexpr double kJoinMemoryTargetMib = 200;  // however long the copy takes
 
 // Overwrites random keys. It waits for a snapshot that is due, as a slower load would.
 class Overwrites {
@@ -88,9 +89,10 @@ Costs MeasureIntervals(const Side& side, size_t map_mib, const std::string& clie
   return costs;
 }
 
-// Fills the map once for both sides: a learner makes the leader write a full snapshot, from which
-// the side without checkpoints can start. Returns the peak memory.
+// Fills the map once for both sides: the side without checkpoints starts from the leader's log and
+// a learner's copy. Returns the peak memory.
 double Fill(const Side& with, const Side& without, size_t map_mib) {
+  const Side learner_side = {with.directory.string() + "-learner", true};
   double peak_mib = 0;
   {
     Process leader(with);
@@ -99,17 +101,18 @@ double Fill(const Side& with, const Side& without, size_t map_mib) {
     for (size_t mib = 0; mib < 128; mib += map_mib) {
       leader.Ask(absl::StrCat("fill ", map_mib));
     }
-    const Process learner({with.directory.string() + "-learner", true}, 2, &leader);
+    Process learner(learner_side, 2, &leader);
     leader.Ask("learner 2 " + learner.address());
-    std::error_code gone;
-    while (fs::file_size(NewestSnapshot(with), gone) < map_mib * kMib || gone) Process::Pause();
+    while (learner.AskProgress().copies == 0) Process::Pause();
     leader.Ask("remove 2");
-    leader.Ask(absl::StrCat("overwrite ", map_mib));  // or the next start would restore the copy
     peak_mib = leader.PeakMib();
   }
-  fs::remove_all(with.directory.string() + "-learner");
-  fs::create_directory(without.directory);
-  fs::copy(with.directory / "raft", without.directory / "raft", fs::copy_options::recursive);
+  const fs::path snapshots = without.directory / "raft/snapshots";
+  fs::create_directories(snapshots);
+  fs::copy(with.directory / "raft/wal", without.directory / "raft/wal");
+  const fs::path copy = NewestSnapshot(learner_side);
+  fs::rename(copy, snapshots / copy.filename());
+  fs::remove_all(learner_side.directory);
   return peak_mib;
 }
 
@@ -175,7 +178,7 @@ class Benchmark {
     AddAgainstNoLog("that member's final lag", "entries", joined.lag_entries, looping.lag_entries);
     AddAgainstNoLog("write rate while it joins", "MiB/s", joined.mib_per_second,
                     looping.mib_per_second);
-    Below(kMemoryTargetMib + joined.mib_during_copy,
+    Below(kJoinMemoryTargetMib,
           Add("leader's peak memory while it joins", "MiB", joined.leader_mib));
     const Returned copied = ReturnAfterAbsence(unkept, map_mib_);
     const Returned fed = ReturnAfterAbsence(with_, map_mib_);

@@ -5,7 +5,6 @@
 #include <filesystem>
 #include <optional>
 #include <string>
-#include <system_error>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
@@ -46,8 +45,8 @@ void AddAndAwait(Process& leader, Process& member) {
   AwaitCatchUp(leader, member);
 }
 
-// The writes replace the copy by checkpoints. Otherwise the next leader would start with a long
-// log, whose memory would count toward its peak. A copy that is still being written delays them.
+// The writes cause checkpoints. Otherwise the next leader would start with a long log, whose memory
+// would count toward its peak.
 void RemoveMember(Process& leader, std::optional<Process>& member, const Side& side,
                   size_t map_mib) {
   leader.Ask("remove 4");
@@ -59,11 +58,6 @@ void RemoveMember(Process& leader, std::optional<Process>& member, const Side& s
   Overwrite(leader, map_mib, kSettleMib);
 }
 
-bool HasCopy(const Side& side, size_t map_mib) {
-  std::error_code gone;
-  return std::filesystem::file_size(NewestSnapshot(side), gone) >= map_mib * kMib && !gone;
-}
-
 }  // namespace
 
 Joined JoinDuringWrites(const Side& side, size_t map_mib) {
@@ -72,16 +66,14 @@ Joined JoinDuringWrites(const Side& side, size_t map_mib) {
   Overwrite(leader, map_mib, kSettleMib);
   std::optional<Process> member(std::in_place, MemberOf(side), 4, &leader);
   leader.Ask("learner 4 " + member->address());
-  const std::string pace = absl::StrCat("pace ", map_mib, " ", kMibPerSecond);
   const absl::Time start = absl::Now();
-  leader.Ask(pace);
-  while (!HasCopy(side, map_mib)) Process::Pause();
-  Joined joined = {.mib_during_copy = std::stod(leader.Ask(pace))};
+  leader.Ask(absl::StrCat("pace ", map_mib, " ", kMibPerSecond));
+  Joined joined;
   do {
     joined.lag_entries = MeasureLag(leader, *member);
     joined.copies = member->AskProgress().copies;
   } while (joined.lag_entries > 0 && joined.copies < kMaxCopies);
-  const double written_mib = joined.mib_during_copy + std::stod(leader.Ask("pace 0 0"));
+  const double written_mib = std::stod(leader.Ask("pace 0 0"));
   joined.mib_per_second = written_mib / absl::ToDoubleSeconds(absl::Now() - start);
   joined.leader_mib = leader.PeakMib();
   RemoveMember(leader, member, side, map_mib);

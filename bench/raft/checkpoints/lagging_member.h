@@ -12,7 +12,6 @@ struct Joined {
   double copies = 0;
   double lag_entries = 0;  // at the end; 0: it has caught up
   double mib_per_second = 0;
-  double mib_during_copy = 0;  // written while the leader wrote the first
   double leader_mib = 0;
 };
 

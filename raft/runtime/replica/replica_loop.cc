@@ -113,6 +113,8 @@ void ReplicaLoop::EndAll() {
   membership_.EndAll();
   succession_.End();
   lagging_.Clear();
+  copy_.End();
+  snapshot_tasks_.clear();
   Tell({.term = node_->term()});
 }
 
@@ -147,6 +149,7 @@ void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
     warnings_.Tick();
     RetrySnapshots();
     lagging_.Tick();
+    copy_.Tick();
     // A restore takes as long as the state is large, and later applies wait for it.
     if (open_restores_ > 0) stalls_.ResetAge(StallDetector::Work::kApply);
     if (++ticks_since_compaction_ >= config_.election_ticks) CompactLog();
@@ -156,6 +159,7 @@ void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
   for (SnapshotEvent& event : batch.snapshot_events) Handle(event);
   for (ReplicaRequest& request : batch.requests) Execute(request);
   lagging_.Advance();
+  SubmitCopyIfDue();
   forwarder_.Run(batch.proposals);
   pipeline_.Take(batch.proposals);
   reads_.Take(batch.reads);
@@ -256,7 +260,9 @@ void ReplicaLoop::Send(absl::Span<Message> messages) {
     if (StandsForData(message)) {
       if (lagging_.Feed(message)) continue;
       snapshot_retries_.OnTransferBegin(message.to, message.log.index);
-      snapshot_tasks_.push_back({.kind = SnapshotTask::Kind::kSend, .message = std::move(message)});
+      snapshot_tasks_.push_back({.kind = SnapshotTask::Kind::kSend,
+                                 .message = std::move(message),
+                                 .reports_progress = snapshot_retries_.has_failures()});
       continue;
     }
     transport_.Send(message);

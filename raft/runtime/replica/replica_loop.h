@@ -32,7 +32,7 @@
 #include "raft/runtime/replica/succession.h"
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/replica_status.h"
-#include "raft/runtime/snapshots/copy_backoff.h"
+#include "raft/runtime/snapshots/database_copy.h"
 #include "raft/runtime/snapshots/lagging_peers.h"
 #include "raft/runtime/snapshots/opened_snapshot.h"
 #include "raft/runtime/snapshots/snapshot_retries.h"
@@ -175,7 +175,6 @@ class ReplicaLoop {
 
   // replica_loop_snapshots.cc
   bool SnapshotIsDue() const;
-  bool FullSnapshotIsDue() const;
   bool SnapshotIsLost() const;
   void StepSnapshot(Message& message);
   void StepOpenedSnapshot(Message& message, OpenedSnapshot opened);
@@ -183,11 +182,9 @@ class ReplicaLoop {
   OpenedSnapshot TakeOpened(const EntryId& last);
   absl::Status CheckSnapshots(const SnapshotEvents& events) const;
   void SubmitSnapshot(ApplyTask& task);
+  void SubmitCopyIfDue();
   void Handle(SnapshotEvent& event);
   void OnDelivered(const SnapshotEvent& event);
-  void OnFullWanted(const Message& snapshot);
-  void OnCopyEnd(const SnapshotEvent& event);
-  void ResumeTransfers(const absl::Status& written);
   void OnWritten(const SnapshotEvent& event);
   void OnNotWritten(const SnapshotEvent& event);
   void RetrySnapshots();
@@ -229,10 +226,7 @@ class ReplicaLoop {
   LogIndex snapshot_asked_at_;  // and with it
   uint64_t snapshot_asked_bytes_ = 0;
   bool snapshot_under_way_ = false;
-  bool retries_snapshot_ = false;     // the last one found no free descriptor
-  bool wants_full_snapshot_ = false;  // transfers wait, because they have found a checkpoint
-  CopyBackoff copy_backoff_;
-  bool view_has_failed_ = false;                       // of the last copy
+  bool retries_snapshot_ = false;                      // the last one found no free descriptor
   const LogIndex replay_end_ = node_->commit_index();  // no earlier than the database's last entry
   bool opening_snapshot_ = false;                      // a SnapshotTask::Kind::kOpen is in flight
   uint32_t ticks_since_compaction_ = 0;
@@ -245,6 +239,7 @@ class ReplicaLoop {
   ApplyTasks held_applies_;  // while ProposalPipeline::blocks_applies
   SnapshotTasks snapshot_tasks_;
   LaggingPeers lagging_;
+  DatabaseCopy copy_{*node_, succession_, lagging_, snapshot_tasks_};
   size_t open_appends_ = 0;  // submitted and not completed
   size_t open_applies_ = 0;
 };

@@ -15,14 +15,9 @@ namespace blixard::raft {
 
 bool ReplicaLoop::SnapshotIsDue() const {
   if (snapshots_ == nullptr || snapshot_under_way_) return false;
-  return FullSnapshotIsDue() || submitted_.index - snapshot_asked_at_ >= config_.snapshot_entries ||
+  return submitted_.index - snapshot_asked_at_ >= config_.snapshot_entries ||
          log_bytes_.total() - snapshot_asked_bytes_ >=
              std::min(config_.snapshot_bytes, log_limit_ / 2);
-}
-
-// During the replay, the database is ahead of the sessions and of the snapshot's index.
-bool ReplicaLoop::FullSnapshotIsDue() const {
-  return wants_full_snapshot_ && submitted_.index >= replay_end_;
 }
 
 // The store has marked the node's snapshot unreadable, and has none that could replace it.
@@ -80,12 +75,18 @@ OpenedSnapshot ReplicaLoop::TakeOpened(const EntryId& last) {
 
 void ReplicaLoop::SubmitSnapshot(ApplyTask& task) {
   task.freeze = true;
-  task.is_checkpoint = config_.checkpoints && !FullSnapshotIsDue();
-  if (!task.is_checkpoint) copy_backoff_.OnBegin(clock_ticks_);
+  task.is_checkpoint = config_.checkpoints;
   snapshot_under_way_ = true;
   retries_snapshot_ = false;
   snapshot_asked_at_ = submitted_.index;
   snapshot_asked_bytes_ = log_bytes_.total();
+}
+
+// During the replay, the database is ahead of the sessions and of the snapshot's index.
+void ReplicaLoop::SubmitCopyIfDue() {
+  if (!copy_.is_due() || submitted_.index < replay_end_) return;
+  NewApply().freeze = true;
+  copy_.Begin(submitted_.index);
 }
 
 // A full disk, a shortage of descriptors, or a state machine that cannot write its view puts
@@ -94,7 +95,9 @@ void ReplicaLoop::SubmitSnapshot(ApplyTask& task) {
 absl::Status ReplicaLoop::CheckSnapshots(const SnapshotEvents& events) const {
   for (const SnapshotEvent& event : events) {
     if (event.kind == SnapshotEvent::Kind::kNotSynced) return event.status;
-    if (event.kind != SnapshotEvent::Kind::kNotWritten) continue;
+    if (event.kind != SnapshotEvent::Kind::kNotWritten &&
+        event.kind != SnapshotEvent::Kind::kCopied)
+      continue;
     const absl::Status store = snapshots_->status();
     if (!store.ok()) {
       return absl::Status(store.code(), absl::StrCat("snapshots: ", store.message()));
@@ -108,18 +111,24 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
     case SnapshotEvent::Kind::kWritten:
       snapshot_under_way_ = false;
       OnWritten(event);
-      if (wants_full_snapshot_ && !event.meta.is_checkpoint) OnCopyEnd(event);
       if (SnapshotIsDue())
         SubmitSnapshot(NewApply());  // by now perhaps nothing is applied any more
       return;
     case SnapshotEvent::Kind::kNotWritten:
       return OnNotWritten(event);
     case SnapshotEvent::Kind::kFullWanted:
-      return OnFullWanted(event.message);
+      return copy_.OnWanted(event.message);
+    case SnapshotEvent::Kind::kCopied:
+      if (!event.status.ok() && !absl::IsCancelled(event.status)) ++snapshot_counters_.failed;
+      return copy_.OnCopied(event);
+    case SnapshotEvent::Kind::kDeleted:
+      return;
     case SnapshotEvent::Kind::kNotSynced:
       return;  // CheckSnapshots has ended the round
     case SnapshotEvent::Kind::kStarted:
       return lagging_.OnStarted(event);
+    case SnapshotEvent::Kind::kProgressed:
+      return snapshot_retries_.OnProgress(event.peer);
     case SnapshotEvent::Kind::kDelivered:
       return OnDelivered(event);
     case SnapshotEvent::Kind::kFed:
@@ -140,40 +149,10 @@ void ReplicaLoop::OnDelivered(const SnapshotEvent& event) {
   const bool is_delivered = event.status.ok();
   LOG_IF(WARNING, !is_delivered) << "snapshot for replica " << event.peer << ": " << event.status;
   ++(is_delivered ? snapshot_counters_.sent : snapshot_counters_.not_sent);
-  if (event.is_refused) copy_backoff_.OnRefused(clock_ticks_, event.message, event.status);
+  copy_.OnTransferEnd(event);
   if (snapshot_retries_.OnTransferEnd(event.peer, event.status, node_->last_index()) &&
       (!is_delivered || lagging_.OnDelivered(event.peer)))
     node_->ReportSnapshot(event.peer, is_delivered);
-}
-
-// One full snapshot serves all waiting transfers, also if it was written while they reported.
-void ReplicaLoop::OnFullWanted(const Message& snapshot) {
-  const std::optional<SnapshotMeta> newest = snapshots_->newest();
-  const absl::Status backoff = copy_backoff_.Check(clock_ticks_, snapshot);
-  if (snapshot.term != node_->term()) {
-    ResumeTransfers(absl::AbortedError("the leader's term is over"));
-  } else if (newest.has_value() && !newest->is_checkpoint) {
-    ResumeTransfers(absl::OkStatus());
-  } else if (!backoff.ok() && !wants_full_snapshot_) {
-    // The transfer gives up its slot, and the error stays in the status.
-    snapshot_tasks_.push_back(
-        {.kind = SnapshotTask::Kind::kResume, .message = snapshot, .status = backoff});
-    if (view_has_failed_) succession_.OnCopyFailed();
-  } else {
-    wants_full_snapshot_ = true;
-    if (SnapshotIsDue()) SubmitSnapshot(NewApply());
-  }
-}
-
-void ReplicaLoop::OnCopyEnd(const SnapshotEvent& event) {
-  copy_backoff_.OnEnd(clock_ticks_, event.status);
-  view_has_failed_ = event.view_failed;
-  ResumeTransfers(event.status);
-}
-
-void ReplicaLoop::ResumeTransfers(const absl::Status& written) {
-  wants_full_snapshot_ = false;
-  snapshot_tasks_.push_back({.kind = SnapshotTask::Kind::kResume, .status = written});
 }
 
 // It may be gone from the store again, or was never written, because of later ones that a leader
@@ -190,15 +169,7 @@ void ReplicaLoop::OnNotWritten(const SnapshotEvent& event) {
   retries_snapshot_ = IsDescriptorShortage(event.status) && event.meta.last.index > LogIndex{0};
   LOG(WARNING) << "cannot take a snapshot at index " << event.meta.last.index << ": "
                << event.status;
-  if (event.view_failed && (wants_full_snapshot_ || node_->WantsNewerSnapshot()))
-    succession_.OnCopyFailed();
-  if (wants_full_snapshot_ && event.meta.is_checkpoint) {
-    ResumeTransfers(event.status);
-  } else if (wants_full_snapshot_) {
-    OnCopyEnd(event);
-    // The disk may never have room for a copy. Those attempts must not displace the checkpoints.
-    SubmitSnapshot(NewApply());
-  }
+  if (event.view_failed && node_->WantsNewerSnapshot()) succession_.OnCopyFailed();
   // A peer is waiting for a snapshot, and only another leader has one.
   if (!SnapshotIsLost() || !snapshot_retries_.has_failures()) return;
   succession_.Transfer(

@@ -69,12 +69,16 @@ void ReplicaLoop::CompleteApply(ApplyTask& task) {
   }
   // Changes of later tasks are not in force yet: what is in force belongs to this view.
   if (task.view != nullptr) {
-    snapshot_tasks_.push_back({.kind = SnapshotTask::Kind::kWrite,
-                               .meta = {.last = task.applied,
-                                        .configuration = node_->configuration(),
-                                        .is_checkpoint = task.is_checkpoint},
-                               .view = std::move(task.view),
-                               .is_copy = config_.checkpoints && !task.is_checkpoint});
+    SnapshotMeta meta = {.last = task.applied,
+                         .configuration = node_->configuration(),
+                         .is_checkpoint = task.is_checkpoint};
+    if (config_.checkpoints && !task.is_checkpoint) {
+      copy_.Write(std::move(meta), std::move(task.view));
+    } else {
+      snapshot_tasks_.push_back({.kind = SnapshotTask::Kind::kWrite,
+                                 .meta = std::move(meta),
+                                 .view = std::move(task.view)});
+    }
   }
   if (task.done.sequence != 0) node_->Completed(task.done);
   if (task.restore.has_value()) {

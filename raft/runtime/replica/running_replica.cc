@@ -147,12 +147,6 @@ RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& 
       inbox_(BoundsOf(config)),
       writer_(parts.storage, parts.transport, latencies_),
       applier_(state_machine_, node->snapshot().last, latencies_),
-      pace_(config.snapshot_bytes_per_tick,
-            shared != nullptr ? TickedWritePace::Mode::kBorrow : TickedWritePace::Mode::kWait),
-      saver_(parts.snapshots == nullptr
-                 ? nullptr
-                 : std::make_unique<SnapshotSaver>(*parts.snapshots, pace_,
-                                                   state_machine_.AsDurable(), &kept_log_)),
       loop_(config, std::move(node), MakeLoopParts(parts)),
       ticks_(config.id, absl::ToChronoNanoseconds(config.tick), Clock::now()),
       origin_(static_cast<uint64_t>(loop_.required_origin())),
@@ -171,12 +165,10 @@ RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& 
           },
           [this](ApplyTasks& tasks) { ReturnApplies(tasks); }, PoolOf(&SharedRuntime::apply)),
       plan_lane_(MakePlanLane(parts.planner)),
-      saver_lane_(parts.snapshots == nullptr
-                      ? nullptr
-                      : std::make_unique<TaskLane<SnapshotTask>>(
-                            [this](SnapshotTasks& tasks) { SaveSnapshots(tasks); },
-                            [](SnapshotTasks& tasks) { tasks.clear(); },
-                            PoolOf(&SharedRuntime::snapshots))),
+      saver_lane_(MakeSnapshotLane(parts.snapshots, PoolOf(&SharedRuntime::snapshots))),
+      copy_lane_(config.checkpoints
+                     ? MakeSnapshotLane(parts.snapshots, PoolOf(&SharedRuntime::copies))
+                     : nullptr),
       courier_(MakeCourier(parts)) {
   if (shared_ != nullptr) {
     StartShared();
@@ -239,8 +231,9 @@ absl::Status RunningReplica::Propose(memory::Pooled<RaftProposal>& proposal) {
 absl::Status RunningReplica::NotLeading() const {
   if (stopping_.load()) return absl::UnavailableError("this replica has stopped");
   const std::string wait = DescribeAwaitedFounders(awaited_founders());
-  if (wait.empty()) return absl::FailedPreconditionError("this replica is not the leader");
-  return absl::FailedPreconditionError("this replica is not the leader: it " + wait);
+  const std::string reason = config_.forwards_proposals ? "this replica knows no leader"
+                                                        : "this replica is not the leader";
+  return absl::FailedPreconditionError(wait.empty() ? reason : reason + ": it " + wait);
 }
 
 absl::Status RunningReplica::Read(const ReadRequest& read) {
@@ -354,10 +347,13 @@ absl::Status RunningReplica::TendAfterTick() {
   loop_.succession().set_lacks_space(disk_.space_is_low() || log_waits_.load());
   storage_lane_.Resume();
   background_.Tick();
-  pace_.Tick();
-  if (saver_lane_ != nullptr) saver_lane_->Resume();
+  if (saver_lane_ != nullptr) saver_lane_->Tick();
+  if (copy_lane_ != nullptr) copy_lane_->Tick();
   if (courier_ != nullptr) courier_->Tick();
-  if (log_account_) loop_.LimitLog(log_account_->Update(loop_.held_log_bytes()));
+  if (!log_account_) return absl::OkStatus();
+  loop_.LimitLog(log_account_->Update(loop_.held_log_bytes()));
+  shared_->restores.RetryStart();
+  shared_->copies.RetryStart();
   return absl::OkStatus();
 }
 
@@ -390,19 +386,17 @@ std::unique_ptr<SnapshotCourier> RunningReplica::MakeCourier(const ReplicaParts&
       PoolOf(&SharedRuntime::background));
 }
 
-void RunningReplica::SaveSnapshots(SnapshotTasks& tasks) {
-  const ReplicaDuty duty(this, ReplicaDuty::Kind::kTasks);
-  for (SnapshotTask& task : std::exchange(tasks, {})) {
-    if (task.kind == SnapshotTask::Kind::kWrite && pace_.is_in_debt()) {
-      tasks.push_back(std::move(task));
-      saver_lane_->Defer();
-      continue;
-    }
-    SnapshotEvents events;
-    events.push_back(saver_->Execute(task));
-    task = SnapshotTask{};  // the view holds memory
-    inbox_.PushSnapshotEvents(events);
-  }
+std::unique_ptr<SnapshotLane> RunningReplica::MakeSnapshotLane(SnapshotStore* store,
+                                                               WorkerPool* pool) {
+  if (store == nullptr) return nullptr;
+  return std::make_unique<SnapshotLane>(
+      SnapshotLane::Parts{.replica = *this,
+                          .inbox = inbox_,
+                          .store = *store,
+                          .database = state_machine_.AsDurable(),
+                          .kept_log = kept_log_,
+                          .bytes_per_tick = config_.snapshot_bytes_per_tick},
+      pool);
 }
 
 // Without disk space or a free descriptor, the replica goes on without its log: it stays readable
@@ -440,12 +434,14 @@ void RunningReplica::End() {
   leader_.store(0, std::memory_order_release);
   inbox_.Stop();
   TellStatus(Goes::kNoFurther);  // callbacks in the threads awaited below may ask
-  pace_.Stop();
+  if (saver_lane_ != nullptr) saver_lane_->Cancel();
+  if (copy_lane_ != nullptr) copy_lane_->Cancel();
   loop_.CancelPlan();
   if (plan_lane_ != nullptr) plan_lane_->Stop();
   storage_lane_.Stop();
   apply_lane_.Stop();
   if (saver_lane_ != nullptr) saver_lane_->Stop();
+  if (copy_lane_ != nullptr) copy_lane_->Stop();
   if (courier_ != nullptr) courier_->Stop();
   background_.Stop();
   disk_.Stop();

@@ -47,9 +47,8 @@
 #include "raft/runtime/replica_status.h"
 #include "raft/runtime/snapshots/kept_log.h"
 #include "raft/runtime/snapshots/snapshot_courier.h"
-#include "raft/runtime/snapshots/snapshot_saver.h"
+#include "raft/runtime/snapshots/snapshot_lane.h"
 #include "raft/runtime/snapshots/snapshot_task.h"
-#include "raft/runtime/snapshots/write_pace.h"
 #include "raft/runtime/stage_clock.h"
 #include "raft/runtime/stage_latencies.h"
 #include "raft/runtime/state_machine.h"
@@ -138,7 +137,7 @@ class RunningReplica final : public Replica {
   void ReturnApplies(ApplyTasks& tasks);
   std::unique_ptr<TaskLane<PlanTask*>> MakePlanLane(Planner& planner);
   std::unique_ptr<SnapshotCourier> MakeCourier(const ReplicaParts& parts);
-  void SaveSnapshots(SnapshotTasks& tasks);
+  std::unique_ptr<SnapshotLane> MakeSnapshotLane(SnapshotStore* store, WorkerPool* pool);
   void WriteOrDefer(AppendTasks& tasks);
   absl::Status SpaceError() const;
   void End();
@@ -176,9 +175,6 @@ class RunningReplica final : public Replica {
   Inbox inbox_;
   LogWriter writer_;
   Applier applier_;
-
-  TickedWritePace pace_;
-  const std::unique_ptr<SnapshotSaver> saver_;  // null without a store
 
   // Of whoever takes from the inbox: its own thread, or one that was lent.
   ReplicaLoop loop_;
@@ -221,9 +217,10 @@ class RunningReplica final : public Replica {
   BackgroundThread background_;
   TaskLane<std::unique_ptr<AppendTask>> storage_lane_;
   TaskLane<std::unique_ptr<ApplyTask>> apply_lane_;
-  const std::unique_ptr<TaskLane<PlanTask*>> plan_lane_;      // null without async_planning
-  const std::unique_ptr<TaskLane<SnapshotTask>> saver_lane_;  // null without a store
-  const std::unique_ptr<SnapshotCourier> courier_;            // likewise
+  const std::unique_ptr<TaskLane<PlanTask*>> plan_lane_;  // null without async_planning
+  const std::unique_ptr<SnapshotLane> saver_lane_;        // null without a store
+  const std::unique_ptr<SnapshotLane> copy_lane_;         // null without checkpoints
+  const std::unique_ptr<SnapshotCourier> courier_;        // null without a store
   // The protocol runs on the thread, or if the replica is shared, in the first job.
   std::thread thread_;
   std::optional<Job> protocol_job_;

@@ -182,17 +182,14 @@ void RunningReplica::DispatchPlan() {
 
 void RunningReplica::DispatchSnapshots() {
   SnapshotTasks& tasks = loop_.snapshot_tasks();
-  if (tasks.empty()) return;
-  SnapshotTasks to_save;
   for (SnapshotTask& task : tasks) {
     if (task.is_for_exchange()) {
       courier_->Send(std::move(task));
     } else {
-      to_save.push_back(std::move(task));
+      (task.kind == SnapshotTask::Kind::kCopy ? copy_lane_ : saver_lane_)->Submit(std::move(task));
     }
   }
   tasks.clear();
-  saver_lane_->Submit(to_save);
 }
 
 }  // namespace blixard::raft

@@ -44,14 +44,17 @@ struct SharedRuntime {
                                                : WorkerPool::RunsOn::kWorkers),
         log(options.log_threads),
         apply(options.apply_threads),
+        restores(options.apply_threads, WorkerPool::OnDemand{}),
         snapshots(options.snapshot_threads),
+        copies(options.snapshot_threads, WorkerPool::OnDemand{}),
         background(options.snapshot_threads),
         ticker(options.self) {}
 
   // Ends all threads, after the replicas have stopped.
   void Stop() {
     ticker.Stop();
-    for (WorkerPool* pool : {&protocol, &log, &apply, &snapshots, &background}) pool->Stop();
+    for (WorkerPool* pool : {&protocol, &log, &apply, &restores, &snapshots, &copies, &background})
+      pool->Stop();
   }
 
   MonotonicClock clock;
@@ -68,7 +71,9 @@ struct SharedRuntime {
   WorkerPool protocol;
   WorkerPool log;
   WorkerPool apply;  // and plans
+  WorkerPool restores;
   WorkerPool snapshots;
+  WorkerPool copies;      // of databases
   WorkerPool background;  // segments, disk checks, snapshot transfers and failures
   Ticker ticker;
 };

@@ -138,7 +138,8 @@ void Succession::PrepareToStop() {
     Poll(TransferReason::kStopping);
 }
 
-void Succession::OnCopyFailed() {
+void Succession::OnCopyFailed(uint64_t needed_bytes) {
+  copy_bytes_ = needed_bytes;
   if (leads() && !is_handing_over() && now_ >= cooldown_until_) Poll(TransferReason::kCannotCopy);
 }
 
@@ -241,6 +242,9 @@ void Succession::Decide() {
     std::erase_if(answers_,
                   [this](const Fitness& voter) { return tie_breaker_->IsAvoided(now_, voter.id); });
   }
+  if (reason == TransferReason::kCannotCopy)
+    std::erase_if(answers_,
+                  [this](const Fitness& voter) { return voter.spare_bytes < copy_bytes_; });
   ReplicaId successor = ChooseSuccessor(reason, Describe(), answers_);
   if (reason == TransferReason::kSlowDisk && !HasBeenSlowForLong(successor)) return;
   constexpr uint32_t kPatientReviews = 4;  // by then, a voter on a slow link has answered too

@@ -67,8 +67,9 @@ class Succession {
   void set_stalled(bool is_stalled) { is_stalled_ = is_stalled; }
   // A stuck leader transfers leadership, but only to a voter that has applied the log.
   void set_stuck(bool is_stuck) { is_stuck_ = is_stuck; }
-  // A peer waits for a snapshot that this leader's state machine cannot write.
-  void OnCopyFailed();
+  // A peer waits for a snapshot that this leader cannot write. A successor needs `needed_bytes` of
+  // free disk space.
+  void OnCopyFailed(uint64_t needed_bytes = 0);
 
   // Asks a peer whether it has applied the log, unless it does not even have it. SaysCurrent is
   // true of an answer that says so.
@@ -133,6 +134,7 @@ class Succession {
 
   TransferReason reason_ = TransferReason::kNone;  // of the poll in progress
   std::optional<ReplicaRequest> request_;          // that waits for it
+  uint64_t copy_bytes_ = 0;                        // that a voter needs, for kCannotCopy
   uint64_t polled_at_ = 0;
   size_t asked_ = 0;
   std::vector<Fitness> answers_;

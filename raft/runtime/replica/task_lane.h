@@ -5,10 +5,12 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <atomic>
 #include <functional>
 #include <iterator>
 #include <mutex>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -29,11 +31,21 @@ class TaskLane {
            WorkerPool* pool = nullptr)
       : run_(std::move(run)),
         hand_back_(std::move(hand_back)),
-        job_(pool, [this] { RunQueued(); }) {}
+        job_(pool, [this] { RunQueued(Takes::kQuickTasks); }) {}
   ~TaskLane() { Stop(); }
 
   TaskLane(const TaskLane&) = delete;
   TaskLane& operator=(const TaskLane&) = delete;
+
+  // A batch with a slow task then runs on `pool`, so that it holds no thread of the lane's own
+  // pool. Call it before the first task is submitted.
+  void RunSlowTasksOn(WorkerPool& pool, bool (*is_slow)(const Task&)) {
+    is_slow_ = is_slow;
+    slow_job_.emplace(&pool, [this] {
+      RunQueued(Takes::kAnyTask);
+      if (has_queued()) job_.Wake();
+    });
+  }
 
   // Unless earlier tasks are under way, has `run(tasks)` execute them before it returns. True
   // when it says that they are done: they are the caller's again. Else they must be submitted.
@@ -93,13 +105,18 @@ class TaskLane {
       stop_ = true;
     }
     job_.Stop();
-    RunQueued();
+    if (slow_job_.has_value()) slow_job_->Stop();
+    RunQueued(Takes::kAnyTask);
   }
 
  private:
-  void RunQueued() {
+  enum class Takes { kQuickTasks, kAnyTask };
+
+  void RunQueued(Takes takes) {
     std::unique_lock lock(mutex_);
-    if (queue_.empty() || (is_deferred_ && !stop_)) return;
+    if (queue_.empty() || running_ || (is_deferred_ && !stop_)) return;
+    if (takes == Takes::kQuickTasks && is_slow_ != nullptr && std::ranges::any_of(queue_, is_slow_))
+      return slow_job_->Wake();
     taken_.swap(queue_);
     running_ = true;
     lock.unlock();
@@ -126,7 +143,9 @@ class TaskLane {
   Tasks taken_;           // the lane's thread only
   bool defers_ = false;   // likewise
   std::atomic<bool> is_deferred_ = false;
+  bool (*is_slow_)(const Task&) = nullptr;
   Job job_;
+  std::optional<Job> slow_job_;
 };
 
 }  // namespace blixard::raft

@@ -1,5 +1,8 @@
 #include "raft/runtime/replica/worker_pool.h"
 
+#include <glog/logging.h>
+
+#include <exception>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
@@ -57,9 +60,27 @@ void WorkerPool::RunNextStep(std::unique_lock<std::mutex>& lock) {
   }
 }
 
+void WorkerPool::TryStartThread() try {
+  sleepers_.reserve(size_);
+  threads_.emplace_back([this] { Run(); });
+} catch (const std::exception& error) {
+  LOG_EVERY_N(WARNING, 100) << "cannot start a thread yet: " << error.what();
+  lacks_thread_ = true;
+}
+
+void WorkerPool::RetryStart() {
+  if (!lacks_thread_.load(std::memory_order_relaxed) || !lacks_thread_.exchange(false)) return;
+  std::unique_lock lock(mutex_);
+  UnlockAndWake(lock);
+}
+
 void WorkerPool::UnlockAndWake(std::unique_lock<std::mutex>& lock) {
   sem_t* const sleeper = queue_.empty() || sleepers_.empty() ? nullptr : sleepers_.back();
-  if (sleeper != nullptr) sleepers_.pop_back();
+  if (sleeper != nullptr) {
+    sleepers_.pop_back();
+  } else if (!queue_.empty() && threads_.size() < size_ && !stop_) {
+    TryStartThread();
+  }
   lock.unlock();
   if (sleeper != nullptr) sem_post(sleeper);
 }

@@ -5,6 +5,7 @@
 
 #include <semaphore.h>
 
+#include <atomic>
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
@@ -21,17 +22,23 @@ namespace blixard::raft {
 class Job;
 
 // Runs the woken jobs in turn, one step each, so a job occupies at most one thread. Thread-safe.
-// Allocates nothing once it is constructed.
+// Allocates nothing once its threads have started.
 class WorkerPool {
  public:
   enum class RunsOn : uint8_t { kWorkers, kWorkersOrWaker };  // see Burst::RunLoneStep
 
   // Throws std::system_error if a thread cannot be started.
   explicit WorkerPool(size_t threads, RunsOn runs_on = RunsOn::kWorkers);
+  // For rare work: starts each thread when it is first needed. RetryStart makes up for a failure.
+  struct OnDemand {};
+  WorkerPool(size_t threads, OnDemand /*unused*/) : size_(threads) {}
   ~WorkerPool() { Stop(); }
 
   WorkerPool(const WorkerPool&) = delete;
   WorkerPool& operator=(const WorkerPool&) = delete;
+
+  // Call it now and then. An atomic load, unless a thread could not be started.
+  void RetryStart();
 
   // Ends the threads. All jobs must have stopped.
   void Stop();
@@ -63,11 +70,12 @@ class WorkerPool {
 
   void Run();
   void RunNextStep(std::unique_lock<std::mutex>& lock);
-  // Wakes a worker if a job is queued.
+  void TryStartThread();
+  // Wakes or starts a worker if a job is queued.
   void UnlockAndWake(std::unique_lock<std::mutex>& lock);
 
   const size_t size_;
-  const RunsOn runs_on_;
+  const RunsOn runs_on_ = RunsOn::kWorkers;
   std::mutex mutex_;
   // The idle workers; guarded by mutex_. The last is woken first, because its caches are warm. A
   // condition variable would rotate through all, and cost another system call per wake-up.
@@ -75,7 +83,8 @@ class WorkerPool {
   std::condition_variable finished_;  // the step of a stopped job
   std::list<Job*> queue_;             // guarded by mutex_
   bool stop_ = false;                 // guarded by mutex_
-  std::vector<std::thread> threads_;
+  std::vector<std::thread> threads_;  // guarded by mutex_ until Stop
+  std::atomic<bool> lacks_thread_ = false;
 };
 
 // Thread-safe.

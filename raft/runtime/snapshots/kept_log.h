@@ -46,7 +46,7 @@ class KeptLog {
   uint64_t bytes() const { return history_ == nullptr ? 0 : history_->kept_bytes(); }
   // Whether TrimStep should be called now and then, since others fill the disk too.
   bool wants_trim() const { return bytes() > 0 || counted_bytes_ > 0; }
-  // A snapshot of this size has been written.
+  // A snapshot of at least this size has been written or measured.
   void OnCopy(uint64_t bytes);
 
   // The rest may wait for the disk. This deletes one file if a bound is exceeded, and says so.

@@ -14,6 +14,7 @@ void LaggingPeers::FollowTerm() {
 void LaggingPeers::Clear() {
   peers_.clear();
   first_of_term_.reset();
+  copy_.reset();
   if (std::exchange(keeps_log_, false)) history_->KeepAfter(std::nullopt);
 }
 
@@ -51,6 +52,7 @@ void LaggingPeers::OnStarted(const SnapshotEvent& event) {
   Peer& peer = found->second;
   if (!peer.announcement.has_value() || peer.announcement->context != event.message.context) return;
   peer.floor = event.meta.last.index;
+  peer.announcement = event.message;
   peer.has_started = true;
   KeepLog();
 }
@@ -113,6 +115,8 @@ void LaggingPeers::Tick(const PeerStatus& status, Peer& peer) {
 
 // The message may have been lost, or dropped by a follower that was busy with another snapshot.
 void LaggingPeers::Announce(const PeerStatus& status, Peer& peer) {
+  // The core still waits, because that was an older copy. A feed can follow now.
+  if (status.match >= peer.announcement->log.index) return HandBack(status.id, peer);
   ++peer.transfer_ticks;
   if (peer.patience_ticks == 0 || !status.recent_active) return;
   if (--peer.patience_ticks == 0) return HandBack(status.id, peer);
@@ -143,6 +147,16 @@ void LaggingPeers::OnCompact(LogIndex through) {
   KeepLog();
 }
 
+void LaggingPeers::KeepForCopy(std::optional<LogIndex> last) {
+  FollowTerm();
+  copy_ = last;
+  KeepLog();
+}
+
+bool LaggingPeers::HasLogAfter(LogIndex index) const {
+  return index >= node_.log().base().index || (history_ != nullptr && index >= history_->first());
+}
+
 // A peer whose entries are gone has reached a limit, and later ones are of no use to it.
 void LaggingPeers::KeepLog() {
   FollowTerm();
@@ -150,12 +164,12 @@ void LaggingPeers::KeepLog() {
   const LogIndex first = history_->first();
   first_of_term_ = first_of_term_.value_or(first);
   std::optional<LogIndex> oldest;
+  const auto keep_after = [&](LogIndex needed) {
+    if (needed >= first && needed <= compacted_) oldest = std::min(oldest.value_or(needed), needed);
+  };
+  if (copy_.has_value()) keep_after(*copy_);
   if (!peers_.empty() || parts_.config.prefers_log) {
-    for (const PeerStatus& status : node_.GetStatus().peers) {
-      const LogIndex needed = FindNeeded(status);
-      if (needed >= first && needed <= compacted_)
-        oldest = std::min(oldest.value_or(needed), needed);
-    }
+    for (const PeerStatus& status : node_.GetStatus().peers) keep_after(FindNeeded(status));
   }
   keeps_log_ = oldest.has_value();
   history_->KeepAfter(oldest);
@@ -164,7 +178,7 @@ void LaggingPeers::KeepLog() {
 LogIndex LaggingPeers::FindNeeded(const PeerStatus& status) const {
   const auto peer = peers_.find(status.id);
   if (peer == peers_.end() && !parts_.config.prefers_log) return LogIndex{UINT64_MAX};
-  // A transfer that waits will send one of the two snapshots that the replica has by then.
+  // A transfer that waits will send the copy, or one of the two snapshots of that time.
   if (peer != peers_.end() && peer->second.announcement && !peer->second.has_started)
     return std::max(peer->second.floor, compacted_);
   const LogIndex needed =

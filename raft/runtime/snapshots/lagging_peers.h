@@ -44,6 +44,10 @@ class LaggingPeers {
   void Advance();
   // Call it before the log on disk is compacted.
   void OnCompact(LogIndex through);
+  // Also keeps the log after a database's copy, until the next call or the end of the term.
+  void KeepForCopy(std::optional<LogIndex> last);
+  // Whether the entries after `index` are in memory, or can be fed.
+  bool HasLogAfter(LogIndex index) const;
   // Gives up the feeds, their transfer slots and the kept log.
   void Clear();
 
@@ -53,7 +57,7 @@ class LaggingPeers {
   struct Peer {
     LogIndex floor;                     // of its latest snapshot: it gets no feed from before
     std::optional<LogIndex> failed_at;  // its match when a feed failed: it needs a snapshot
-    // The core's message, until the peer has acknowledged that snapshot.
+    // The core's message, until the peer has acknowledged the snapshot that it names.
     std::optional<Message> announcement;
     bool has_started = false;  // that transfer, which may first wait for a slot or a copy
     uint64_t transfer_ticks = 0;
@@ -75,6 +79,7 @@ class LaggingPeers {
   Term term_;                              // in which this replica leads, or 0
   std::optional<LogIndex> first_of_term_;  // the history's
   LogIndex compacted_;
+  std::optional<LogIndex> copy_;
   bool keeps_log_ = false;
   std::map<ReplicaId, Peer> peers_;
 };

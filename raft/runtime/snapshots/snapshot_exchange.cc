@@ -31,6 +31,11 @@ bool IsForReplicaWithData(const TransferId& transfer) {
   return (transfer.number & kHasTransferFlag) != 0 && (transfer.number & 1) == 0;
 }
 
+// A shortage of buffers, or of descriptors or kernel memory (kInternal), is not the file's fault.
+bool IsFaultOfFile(const absl::Status& read_error) {
+  return !absl::IsResourceExhausted(read_error) && !absl::IsInternal(read_error);
+}
+
 }  // namespace
 
 SnapshotExchange::SnapshotExchange(const Options& options, SnapshotStore& store,
@@ -48,6 +53,7 @@ void SnapshotExchange::Send(SnapshotTask& task, SnapshotEvents& events) {
   const ReplicaId peer = task.message.to;
   Sending& sending = sendings_[peer];
   sending.message = std::move(task.message);
+  sending.reports_progress = task.reports_progress;
   TransferSlots* const slots = transport_.transfer_slots();
   if (slots != nullptr && !sending.ticket) sending.ticket.emplace(*slots, peer, on_slot_);
   if (sending.ticket && !sending.ticket->is_granted()) return;
@@ -59,7 +65,7 @@ bool SnapshotExchange::Start(Sending& sending, const EntryId& last, SnapshotEven
   const ReplicaId peer = sending.message.to;
   absl::StatusOr<std::unique_ptr<SnapshotReader>> reader = store_.Open(last);
   if (!reader.ok()) {
-    OnReadError(last, reader.status());
+    if (IsFaultOfFile(reader.status())) store_.MarkUnreadable(last, reader.status());
     events.push_back(
         {.kind = SnapshotEvent::Kind::kDelivered, .peer = peer, .status = reader.status()});
     return false;
@@ -70,6 +76,14 @@ bool SnapshotExchange::Start(Sending& sending, const EntryId& last, SnapshotEven
     events.push_back({.kind = SnapshotEvent::Kind::kFullWanted, .message = sending.message});
     return true;
   }
+  sending.is_copy = false;
+  CreateSender(sending, *std::move(reader), events);
+  return true;
+}
+
+void SnapshotExchange::CreateSender(Sending& sending, std::unique_ptr<SnapshotReader> reader,
+                                    SnapshotEvents& events) {
+  const ReplicaId peer = sending.message.to;
   SnapshotTransferOptions transfer = options_.transfer;
   // A leader often asks again while the peer is still opening the snapshot. On a shared link, that
   // window would be taken from other groups.
@@ -80,25 +94,39 @@ bool SnapshotExchange::Start(Sending& sending, const EntryId& last, SnapshotEven
     transfer.retry_ticks = std::max(transfer.retry_ticks, transfer.timeout_ticks / 10);
   sending.sender = std::make_unique<SnapshotSender>(
       transfer, SnapshotRoute{.cluster = options_.cluster, .from = options_.self, .to = peer},
-      MakeTransferId(sending.message, ++transfers_), *std::move(reader));
+      MakeTransferId(sending.message, ++transfers_), std::move(reader));
   if (options_.kept_log != nullptr && options_.kept_log->history() != nullptr) {
     events.push_back({.kind = SnapshotEvent::Kind::kStarted,
                       .meta = sending.sender->meta(),
                       .message = sending.message});
   }
-  return true;
 }
 
 void SnapshotExchange::Resume(const SnapshotTask& task, SnapshotEvents& events) {
-  const absl::Status& written = task.status;
-  for (auto next = sendings_.begin(); next != sendings_.end();) {
-    const auto current = next++;
-    if (task.message.to != kNoReplica && task.message.to != current->first) continue;
-    if (!std::exchange(current->second.waits_for_full, false) || written.ok()) continue;
-    events.push_back(
-        {.kind = SnapshotEvent::Kind::kDelivered, .peer = current->first, .status = written});
-    sendings_.erase(current);
+  const auto found = sendings_.find(task.message.to);
+  if (found == sendings_.end()) return;
+  Sending& sending = found->second;
+  // The copy was judged for the task's message, which a later one may have replaced.
+  if (!sending.waits_for_full || sending.message.term != task.message.term ||
+      sending.message.context != task.message.context)
+    return;
+  absl::StatusOr<std::unique_ptr<SnapshotReader>> reader =
+      task.status.ok() ? task.copy->OpenReader() : task.status;
+  if (!reader.ok()) {
+    events.push_back({.kind = SnapshotEvent::Kind::kDelivered,
+                      .peer = found->first,
+                      .status = reader.status(),
+                      .is_copy_unreadable = task.status.ok() && IsFaultOfFile(reader.status())});
+    sendings_.erase(found);
+    return;
   }
+  sending.waits_for_full = false;
+  sending.is_copy = true;
+  // A peer drops the announcement of a later snapshot than it has. The configurations are equal.
+  const EntryId& last = task.copy->meta().last;
+  if (last.index < sending.message.log.index) sending.message.log = last;
+  CreateSender(sending, *std::move(reader), events);
+  sending.sender->Tick();  // as in StartGranted
 }
 
 // A busy group may have replaced its snapshot during the wait, and would never catch up if it had
@@ -135,12 +163,6 @@ void SnapshotExchange::StartGranted(SnapshotEvents& events) {
 
 SnapshotBacklog SnapshotExchange::BacklogOf(ReplicaId peer) const {
   return transport_.snapshot_backlog(peer).value_or(SnapshotBacklog{});
-}
-
-// A shortage of buffers, or of descriptors or kernel memory (kInternal), is not the file's fault.
-void SnapshotExchange::OnReadError(const EntryId& last, const absl::Status& error) {
-  if (absl::IsResourceExhausted(error) || absl::IsInternal(error)) return;
-  store_.MarkUnreadable(last, error);
 }
 
 void SnapshotExchange::Receive(absl::string_view frame) {
@@ -189,6 +211,7 @@ void SnapshotExchange::Work(SnapshotEvents& events) {
   SendAcks();
   StartGranted(events);
   SendChunks();
+  ReportProgress(events);
   EndFinished(events);
   TellFailure(events);
   transport_.Flush();
@@ -222,6 +245,14 @@ void SnapshotExchange::SendChunks() {
   }
 }
 
+void SnapshotExchange::ReportProgress(SnapshotEvents& events) {
+  for (auto& [peer, sending] : sendings_) {
+    if (sending.sender == nullptr || sending.sender->acked_bytes() == 0) continue;
+    if (std::exchange(sending.reports_progress, false))
+      events.push_back({.kind = SnapshotEvent::Kind::kProgressed, .peer = peer});
+  }
+}
+
 void SnapshotExchange::EndFinished(SnapshotEvents& events) {
   for (auto sending = sendings_.begin(); sending != sendings_.end();) {
     const SnapshotSender* const sender = sending->second.sender.get();
@@ -234,7 +265,11 @@ void SnapshotExchange::EndFinished(SnapshotEvents& events) {
     event.status = sender->status();
     event.is_refused = sender->is_refused();
     event.message = sending->second.message;
-    if (sender->read_failed()) OnReadError(sender->meta().last, sender->status());
+    if (sender->read_failed() && IsFaultOfFile(sender->status())) {
+      // A checkpoint may have the same last entry as the copy.
+      event.is_copy_unreadable = sending->second.is_copy;
+      if (!event.is_copy_unreadable) store_.MarkUnreadable(sender->meta().last, sender->status());
+    }
     // The peer may have closed many groups, whose transfers would each hold a slot for a whole
     // timeout. A leader asks again only if it still hears from its follower.
     if (sending->second.ticket && sender->is_unanswered())

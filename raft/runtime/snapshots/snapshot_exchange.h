@@ -47,7 +47,7 @@ class SnapshotExchange {
   // fails when another transfer to that peer goes unanswered.
   //
   // A checkpoint is never sent. The transfer reports kFullWanted instead, and keeps its slot until
-  // a kResume task, which this call takes too. It also executes kFeed tasks.
+  // a kResume task brings a copy, which this call takes too. It also executes kFeed tasks.
   void Send(SnapshotTask& task, SnapshotEvents& events);
 
   // What a peer's exchange gave its transport. Damaged frames and those for others are dropped.
@@ -73,18 +73,22 @@ class SnapshotExchange {
     uint64_t queued_through = 0;  // SnapshotBacklog::enqueued_bytes after its latest chunk
     Message message;              // for the peer's core, once the data are there
     bool waits_for_full = false;
+    bool is_copy = false;  // the sender does not read one of the store's snapshots
+    bool reports_progress = false;
   };
 
   bool Start(Sending& sending, const EntryId& last, SnapshotEvents& events);
+  void CreateSender(Sending& sending, std::unique_ptr<SnapshotReader> reader,
+                    SnapshotEvents& events);
   void Resume(const SnapshotTask& task, SnapshotEvents& events);
   EntryId ChooseSnapshot(const Message& message) const;
   void StartGranted(SnapshotEvents& events);
   SnapshotBacklog BacklogOf(ReplicaId peer) const;
-  void OnReadError(const EntryId& last, const absl::Status& error);
   void SendChunks();
   void OnChunk(const SnapshotChunk& chunk);
   void SendAck(const SnapshotAck& ack);
   void SendAcks();
+  void ReportProgress(SnapshotEvents& events);
   void EndFinished(SnapshotEvents& events);
   void TellFailure(SnapshotEvents& events);
 

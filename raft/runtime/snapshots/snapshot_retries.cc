@@ -10,6 +10,11 @@ void SnapshotRetries::OnTransferBegin(ReplicaId peer, LogIndex snapshot) {
   catch_up.snapshot = snapshot;
 }
 
+void SnapshotRetries::OnProgress(ReplicaId peer) {
+  const auto failure = failures_.find(peer);
+  if (failure != failures_.end()) failure->second.error.reset();
+}
+
 bool SnapshotRetries::OnTransferEnd(ReplicaId peer, const absl::Status& result,
                                     LogIndex last_index) {
   if (result.ok()) {
@@ -53,7 +58,9 @@ std::map<ReplicaId, std::string> SnapshotRetries::Errors() const {
         "space on the leader, let it keep more of the log, or write less until the replica has "
         "caught up";
   }
-  for (const auto& [peer, failure] : failures_) errors[peer] = failure.error;
+  for (const auto& [peer, failure] : failures_) {
+    if (failure.error.has_value()) errors[peer] = *failure.error;
+  }
   return errors;
 }
 

@@ -24,6 +24,8 @@ class SnapshotRetries {
   explicit SnapshotRetries(uint32_t max_delay_ticks) : max_delay_ticks_(max_delay_ticks) {}
 
   void OnTransferBegin(ReplicaId peer, LogIndex snapshot);
+  // Withdraws the error of the peer's earlier transfer. The backoff stays.
+  void OnProgress(ReplicaId peer);
   // Records the result of a transfer. Returns whether to report it now; otherwise Tick says when.
   // The peer has caught up once it has the leader's present `last_index`.
   bool OnTransferEnd(ReplicaId peer, const absl::Status& result, LogIndex last_index = {});
@@ -40,7 +42,7 @@ class SnapshotRetries {
 
  private:
   struct Failure {
-    std::string error;
+    std::optional<std::string> error;
     uint32_t next_delay_ticks = 0;
     uint32_t ticks_left = 0;  // 0: reported
   };

@@ -18,6 +18,7 @@ namespace {
 // What is handed to the writer at once, and what waits there at most before it is written.
 constexpr size_t kPieceBytes = 64 << 10;
 constexpr size_t kWaitingBytes = 256 << 10;
+constexpr uint64_t kCopyReserves = 4;  // a writer's reserve is half of the log's
 
 }  // namespace
 
@@ -25,12 +26,12 @@ constexpr size_t kWaitingBytes = 256 << 10;
 // only counts.
 class SnapshotSaver::Sink : public SnapshotSink {
  public:
-  explicit Sink(SnapshotSaver& saver, SnapshotWriter* writer = nullptr,
-                std::optional<uint64_t> copy_bytes = std::nullopt)
-      : saver_(saver), writer_(writer), copy_bytes_(copy_bytes) {}
+  Sink(SnapshotSaver& saver, const SnapshotTask& task, SnapshotWriter* writer = nullptr,
+       std::optional<uint64_t> copy_bytes = std::nullopt)
+      : saver_(saver), task_(task), writer_(writer), copy_bytes_(copy_bytes) {}
 
-  absl::Status Take(StateView& view, SnapshotEvent& event) {
-    absl::Status status = view.WriteTo(*this);
+  absl::Status Take(SnapshotEvent& event) {
+    absl::Status status = task_.view != nullptr ? task_.view->WriteTo(*this) : absl::OkStatus();
     if (status.ok() && copy_bytes_.value_or(bytes_) != bytes_) {
       status = absl::InternalError(absl::StrCat("the view has written ", *copy_bytes_,
                                                 " bytes and then ", bytes_,
@@ -41,8 +42,12 @@ class SnapshotSaver::Sink : public SnapshotSink {
   }
 
   absl::Status Write(absl::string_view bytes) override {
+    if (task_.is_cancelled != nullptr && task_.is_cancelled->load())
+      return status_ = absl::CancelledError("no peer needs the copy any more");
     if (writer_ == nullptr) {
       bytes_ += bytes.size();
+      // The log is kept from the start of the copy, so its limit must grow now.
+      if (saver_.kept_log_ != nullptr) saver_.kept_log_->OnCopy(bytes_);
       return status_ = saver_.pace_.CheckRunning();
     }
     while (!bytes.empty()) {
@@ -56,6 +61,15 @@ class SnapshotSaver::Sink : public SnapshotSink {
     return absl::OkStatus();
   }
 
+  absl::Status WriteAll(SnapshotEvent& event) {
+    absl::Status status = MakeRoom();
+    if (status.ok()) status = Take(event);
+    return status.ok() ? WriteOut(0) : status;
+  }
+
+  uint64_t bytes() const { return bytes_; }
+
+ private:
   absl::Status WriteOut(size_t keep_bytes) {
     while (writer_->pending_bytes() > keep_bytes) {
       const absl::StatusOr<size_t> allowed = saver_.pace_.Take(writer_->pending_bytes());
@@ -69,18 +83,16 @@ class SnapshotSaver::Sink : public SnapshotSink {
 
   // Repeated, because the log and the database grow while a copy is written.
   absl::Status MakeRoom() const {
-    constexpr uint64_t kReserves = 4;  // a writer's reserve is half of the log's
     const uint64_t total = std::max(copy_bytes_.value_or(0), bytes_);
     if (saver_.kept_log_ != nullptr)
       saver_.kept_log_->MakeRoom(total - bytes_ + writer_->pending_bytes(),
-                                 copy_bytes_.has_value() ? kReserves : 1);
-    return copy_bytes_.has_value() ? writer_->CheckRoomForAll(total, kReserves) : absl::OkStatus();
+                                 copy_bytes_.has_value() ? kCopyReserves : 1);
+    return copy_bytes_.has_value() ? writer_->CheckRoomForAll(total, kCopyReserves)
+                                   : absl::OkStatus();
   }
 
-  uint64_t bytes() const { return bytes_; }
-
- private:
   SnapshotSaver& saver_;
+  const SnapshotTask& task_;
   SnapshotWriter* const writer_;
   const std::optional<uint64_t> copy_bytes_;
   uint64_t bytes_ = 0;
@@ -94,7 +106,16 @@ SnapshotEvent SnapshotSaver::Execute(SnapshotTask& task) {
             .message = std::move(task.message),
             .opened = {.last = last, .data = OpenData(store_, last)}};
   }
+  if (task.kind == SnapshotTask::Kind::kDelete) {
+    task.copy = nullptr;
+    return {.kind = SnapshotEvent::Kind::kDeleted};
+  }
   SnapshotEvent event{.kind = SnapshotEvent::Kind::kWritten, .meta = task.meta};
+  if (task.kind == SnapshotTask::Kind::kCopy) {
+    event.kind = SnapshotEvent::Kind::kCopied;
+    event.status = Copy(task, event);
+    return event;
+  }
   if (task.kind == SnapshotTask::Kind::kBegin) {
     event.kind = SnapshotEvent::Kind::kReceived;
     absl::StatusOr<Configuration> first = DecodeConfiguration(task.message.payload.view());
@@ -102,7 +123,8 @@ SnapshotEvent SnapshotSaver::Execute(SnapshotTask& task) {
     event.status = first.status();
     event.message = std::move(task.message);
   }
-  if (event.status.ok() && IsStored(event.meta)) return event;
+  const std::optional<SnapshotMeta> newest = store_.newest();
+  if (event.status.ok() && newest && newest->last.index >= event.meta.last.index) return event;
   if (database_ != nullptr && task.view != nullptr) {
     // A restart replays from the older snapshot if the newer one is damaged.
     event.status = database_->Sync(store_.fallback().value_or(EntryId{}).index);
@@ -114,29 +136,29 @@ SnapshotEvent SnapshotSaver::Execute(SnapshotTask& task) {
   return event;
 }
 
-// In an idle group, a full snapshot replaces the checkpoint of the same entry. A new entry is no
-// alternative, since its commit may need the peer that waits for the snapshot.
-bool SnapshotSaver::IsStored(const SnapshotMeta& meta) const {
-  const std::optional<SnapshotMeta> newest = store_.newest();
-  if (!newest.has_value() || newest->last.index < meta.last.index) return false;
-  return newest->last.index > meta.last.index || meta.is_checkpoint || !newest->is_checkpoint;
-}
-
 absl::Status SnapshotSaver::Save(const SnapshotTask& task, SnapshotEvent& event) {
-  std::optional<uint64_t> copy_bytes;
-  if (task.is_copy) {
-    Sink counter(*this);
-    if (absl::Status counted = counter.Take(*task.view, event); !counted.ok()) return counted;
-    copy_bytes = counter.bytes();
-  }
   absl::StatusOr<std::unique_ptr<SnapshotWriter>> writer = store_.Create(event.meta);
   if (!writer.ok()) return writer.status();
-  Sink sink(*this, writer->get(), copy_bytes);
-  absl::Status status = sink.MakeRoom();
-  if (status.ok() && task.view != nullptr) status = sink.Take(*task.view, event);
-  if (status.ok()) status = sink.WriteOut(0);
+  Sink sink(*this, task, writer->get());
+  absl::Status status = sink.WriteAll(event);
   if (status.ok()) status = (*writer)->Commit();
   if (status.ok() && kept_log_ != nullptr) kept_log_->OnCopy(sink.bytes());
+  return status;
+}
+
+// No restart reads a copy, so the database need not be synced.
+absl::Status SnapshotSaver::Copy(const SnapshotTask& task, SnapshotEvent& event) {
+  Sink counter(*this, task);
+  if (absl::Status counted = counter.Take(event); !counted.ok()) return counted;
+  absl::StatusOr<std::unique_ptr<SnapshotWriter>> writer = store_.Create(event.meta);
+  if (!writer.ok()) return writer.status();
+  absl::Status status = Sink(*this, task, writer->get(), counter.bytes()).WriteAll(event);
+  if (status.ok()) status = (*writer)->Complete();
+  if (status.ok()) {
+    event.copy = *std::move(writer);
+  } else if (absl::IsResourceExhausted(status) && !event.view_failed) {
+    event.needed_bytes = (*writer)->ComputeRoomForAll(counter.bytes(), kCopyReserves);
+  }
   return status;
 }
 

@@ -20,14 +20,14 @@ class SnapshotSaver {
                 KeptLog* kept_log = nullptr)
       : store_(store), pace_(pace), database_(database), kept_log_(kept_log) {}
 
-  // Executes a kWrite or kBegin task, as fast as its pace allows. A snapshot that cannot be
-  // written leaves the ones before it, and no trace. A copy is measured first, and is
+  // Executes a task that is not for the exchange, as fast as its pace allows. A snapshot that
+  // cannot be written leaves the ones before it, and no trace. A copy is measured first, and is
   // written only while the rest of it fits with twice the log's reserve to spare.
   SnapshotEvent Execute(SnapshotTask& task);
 
  private:
-  bool IsStored(const SnapshotMeta& meta) const;
   absl::Status Save(const SnapshotTask& task, SnapshotEvent& event);
+  absl::Status Copy(const SnapshotTask& task, SnapshotEvent& event);
 
   class Sink;
 

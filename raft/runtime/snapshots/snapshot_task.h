@@ -2,6 +2,7 @@
 #ifndef BLIXARD_RAFT_RUNTIME_SNAPSHOTS_SNAPSHOT_TASK_H_
 #define BLIXARD_RAFT_RUNTIME_SNAPSHOTS_SNAPSHOT_TASK_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -13,6 +14,7 @@
 #include "raft/core/types.h"
 #include "raft/runtime/snapshots/opened_snapshot.h"
 #include "raft/runtime/state_machine.h"
+#include "raft/storage/snapshot_writer.h"
 
 namespace blixard::raft {
 
@@ -20,11 +22,12 @@ namespace blixard::raft {
 struct SnapshotTask {
   enum class Kind : uint8_t {
     kWrite,   // make `view` a durable snapshot under `meta`
+    kCopy,    // write `view` as a temporary snapshot under `meta`, unless `is_cancelled` is set
+    kDelete,  // release `copy`, whose deletion may wait for the disk
     kSend,    // bring the newest snapshot to message.to, for which the leader sends `message`
     kBegin,   // a leader's `message` tells how the group began: a snapshot without data
     kOpen,    // open the stored snapshot that a leader's `message` announces
-    kResume,  // the full snapshot that transfers wait for is durable, or failed with `status`;
-              // for message.to alone, if that is set
+    kResume,  // the transfer of `message` sends `copy`, or fails with `status`
     kFeed,    // send appends like `message`, from its log.index up to its commit at most
   };
   Kind kind = Kind::kWrite;
@@ -32,9 +35,11 @@ struct SnapshotTask {
   std::unique_ptr<StateView> view = {};
   Message message = {};
   absl::Status status = absl::OkStatus();
-  bool is_copy = false;     // kWrite: a database's full snapshot, which only a peer needs
-  size_t window_bytes = 0;  // kFeed: of all appends, but at least one is sent
-  size_t append_bytes = 0;  // kFeed: of each
+  std::shared_ptr<const SnapshotWriter> copy = {};
+  std::shared_ptr<const std::atomic<bool>> is_cancelled = {};
+  bool reports_progress = false;  // kSend: by a kProgressed event
+  size_t window_bytes = 0;        // kFeed: of all appends, but at least one is sent
+  size_t append_bytes = 0;        // kFeed: of each
 
   // Otherwise it is for the SnapshotSaver.
   bool is_for_exchange() const {
@@ -47,7 +52,10 @@ struct SnapshotEvent {
   enum class Kind : uint8_t {
     kWritten,     // `meta` is durable, or a newer one was
     kNotWritten,  // or not received. Why: `status`; what the store's status() says is final
-    kStarted,     // the transfer of `message` sends `meta`, which may be newer; only with a history
+    kCopied,      // a kCopy task has written `copy`, or has failed as for kNotWritten
+    kDeleted,
+    kStarted,     // a transfer sends `meta`, and will announce it by `message`; only with a history
+    kProgressed,  // `peer` has acknowledged the first bytes of a transfer
     kDelivered,   // to `peer`, or not: `status`
     kReceived,    // what `message` stands for is durable here: step it
     kOpened,      // `opened` is the snapshot that `message` announces
@@ -61,8 +69,11 @@ struct SnapshotEvent {
   Message message = {};
   absl::Status status = absl::OkStatus();
   OpenedSnapshot opened = {};
-  bool view_failed = false;  // kNotWritten: the error is the state machine's, and not the disk's
-  bool is_refused = false;   // kDelivered: by the peer, which was to get `message`
+  std::shared_ptr<const SnapshotWriter> copy = {};
+  uint64_t needed_bytes = 0;  // kCopied: above 0 if it has failed for lack of this much free space
+  bool view_failed = false;   // the error is the state machine's, and not the disk's
+  bool is_copy_unreadable = false;  // kDelivered
+  bool is_refused = false;          // kDelivered: by the peer, which was to get `message`
 };
 
 using SnapshotTasks = std::vector<SnapshotTask>;

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -13,6 +14,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "raft/runtime/blocking_calls.h"
 #include "raft/runtime/local_transport.h"
 #include "raft/runtime/replica_on_disk.h"
@@ -324,8 +326,16 @@ TEST_F(CheckpointTest, OneFullSnapshotServesBothNewMembersOfAnIdleGroup) {
   AddLearner(2);
   AddLearner(3);
   const LogIndex idle_at = Checkpoint();
+  std::promise<void> both_wait;
+  database_.on_scan = [waited = both_wait.get_future().share()] { waited.wait(); };
   ASSERT_THAT(Start(2), IsOk());
   ASSERT_THAT(Start(3), IsOk());
+  Await([&] {
+    return std::ranges::count(At(1).Status().node.peers, ProgressState::kSnapshot,
+                              &PeerStatus::state) == 2;
+  });
+  absl::SleepFor(50 * config_.tick);  // for the second transfer to find the checkpoint
+  both_wait.set_value();
   AwaitCount(2);
   AwaitCount(3);
   EXPECT_EQ(database_.Get(&CounterDatabase::frozen), 1);
@@ -387,7 +397,7 @@ TEST_F(CheckpointTest, FailingFullSnapshotsAreReportedAndDoNotDisplaceCheckpoint
   const LogIndex applied = At(1).Status().applied;
   ASSERT_THAT(Start(2), IsOk());
   Await([&] { return At(1).Status().snapshot_errors[ReplicaId{2}] == "no room"; });
-  Await([&] { return At(1).Status().node.snapshot_index >= applied; });
+  EXPECT_GE(Checkpoint(), applied);
   database_.SetError(&CounterDatabase::view_error, absl::OkStatus());
   AwaitCount(2);
 }

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -36,15 +37,14 @@ class DatabaseCopyTest : public ::testing::Test {
 
   // Replica 3 returns, and the leader's first attempt at a copy takes kAttemptTicks.
   void MakeASlowAttempt() {
-    leader_.holds_saves = true;
+    leader_.holds_copies = true;
     group_.Start(3);
     ASSERT_TRUE(group_.TickUntil([&] { return leader_.database.frozen == 1; }));
     group_.Tick(kAttemptTicks);
-    leader_.holds_saves = false;
+    leader_.holds_copies = false;
     ASSERT_TRUE(group_.TickUntil([&] { return !Error().empty(); }));
   }
 
-  // Checkpoints go on meanwhile, which also prune a copy that was written.
   void ExpectNoScanForTenAttempts() {
     const int scans = leader_.scans;
     const uint64_t checkpoints = group_.Status(1).counters.snapshots.taken;
@@ -54,6 +54,23 @@ class DatabaseCopyTest : public ::testing::Test {
     EXPECT_GE(group_.Status(1).counters.snapshots.taken, checkpoints + 3);
   }
 
+  // Replica 3 returns, and fails once its transfer has begun. Several checkpoints follow.
+  void BreakTransfer() {
+    group_.machine(3).holds_frames = true;
+    group_.Start(3);
+    ASSERT_TRUE(group_.TickUntil([&] { return leader_.scans == 2; }));
+    group_.Kill(3);
+    group_.machine(3).holds_frames = false;
+    ASSERT_TRUE(group_.TickUntil([&] { return !Error().empty(); }));
+    group_.Write(100);
+    ASSERT_TRUE(HasCopy());
+  }
+
+  bool HasCopy() {
+    return std::ranges::any_of(leader_.disk.Paths(), [](const std::string& path) {
+      return path.starts_with("/snapshots/") && path.ends_with(".unfinished");
+    });
+  }
   std::string Error() { return group_.Status(1).snapshot_errors[ReplicaId{3}]; }
   void DamageView(uint64_t id) {
     group_.machine(id).database.view_error = absl::DataLossError("a damaged page");
@@ -63,8 +80,131 @@ class DatabaseCopyTest : public ::testing::Test {
   SteppedGroup::Machine& leader_ = group_.machine(1);
 };
 
+TEST_F(DatabaseCopyTest, LogLeavesMemoryDuringACopyAndOneCopySuffices) {
+  leader_.holds_copies = true;
+  group_.Start(3);
+  ASSERT_TRUE(group_.TickUntil([&] { return leader_.database.frozen == 1; }));
+  group_.Write(300);
+  const NodeStatus node = group_.Status(1).node;
+  EXPECT_LT(node.last_index - node.first_index, 40U);
+  leader_.holds_copies = false;
+  EXPECT_TRUE(group_.CatchesUp(3));
+  EXPECT_EQ(leader_.database.frozen, 1);
+  EXPECT_EQ(group_.CountSnapshots(3), 1U);
+  group_.Tick(20);
+  EXPECT_FALSE(HasCopy());
+  EXPECT_EQ(group_.Status(1).kept_log_bytes, 0U);
+}
+
+TEST_F(DatabaseCopyTest, BrokenTransferReusesItsCopyAndIsFedAtOnce) {
+  BreakTransfer();
+  group_.Start(3);
+  ASSERT_TRUE(group_.TickUntil([&] { return group_.CountSnapshots(3) == 1; }));
+  group_.Tick(15);
+  EXPECT_EQ(group_.machine(3).database.count(), leader_.database.count());
+  EXPECT_EQ(leader_.database.frozen, 1);
+  EXPECT_FALSE(HasCopy());
+}
+
+TEST_F(DatabaseCopyTest, ErrorOfABrokenTransferIsWithdrawnOnceTheNextOneProgresses) {
+  BreakTransfer();
+  group_.machine(3).holds_frames = true;
+  group_.Start(3);
+  group_.Tick(20);
+  EXPECT_NE(Error(), "") << "the next transfer has only begun";
+  group_.DeliverFrames(3, 2);
+  EXPECT_EQ(Error(), "");
+  EXPECT_EQ(group_.CountSnapshots(3), 0U);
+}
+
+// From the first copy, it would be a voter again that has forgotten its votes.
+TEST_F(DatabaseCopyTest, VoterThatIsAddedAgainGetsNoCopyFromBeforeItsRemoval) {
+  BreakTransfer();
+  group_.Start(4);  // it waits for the same copy
+  group_.machine(4).holds_frames = true;
+  group_.Change({.type = MemberChangeType::kAddLearner, .id = ReplicaId{4}});
+  group_.Tick(5);
+  group_.Change({.type = MemberChangeType::kRemove, .id = ReplicaId{3}});
+  group_.machine(3).database.rows = {};
+  group_.RestartOn(3, {});
+  group_.Change({.type = MemberChangeType::kAddLearner, .id = ReplicaId{3}});
+  group_.machine(3).holds_applies = true;
+  ASSERT_TRUE(group_.TickUntil([&] { return group_.CountSnapshots(3) == 1; }));
+  EXPECT_FALSE(group_.Status(3).node.configuration.HasVoter(ReplicaId{3}));
+}
+
+TEST_F(DatabaseCopyTest, CopyIsDeletedAfterAChangeOfMembers) {
+  BreakTransfer();
+  group_.Change({.type = MemberChangeType::kAddLearner, .id = ReplicaId{4}});
+  group_.Tick();
+  EXPECT_FALSE(HasCopy());
+}
+
+TEST_F(DatabaseCopyTest, CopyIsDeletedWhenTheKeptLogNoLongerReachesIt) {
+  group_.config.max_catch_up_bytes = 200'000;
+  group_.Kill(1);
+  group_.Start(1);
+  group_.Lead(1);
+  BreakTransfer();
+  group_.Write(200);
+  EXPECT_FALSE(HasCopy());
+  group_.Start(3);
+  EXPECT_TRUE(group_.CatchesUp(3));
+  EXPECT_EQ(group_.CountSnapshots(3), 1U);
+}
+
+TEST_F(DatabaseCopyTest, CopyIsDeletedWhenItsLeaderRestartsOrStepsDown) {
+  BreakTransfer();
+  const SteppedGroup::DiskImage crashed = group_.CopyDisk(1);
+  group_.RestartOn(1, crashed);
+  EXPECT_FALSE(HasCopy());
+  group_.Lead(1);
+  leader_.scans = 0;
+  BreakTransfer();
+  group_.Lead(2);
+  group_.Tick();
+  EXPECT_FALSE(HasCopy());
+}
+
+TEST_F(DatabaseCopyTest, CopyForARemovedMemberIsCancelledAndDelaysNoOther) {
+  leader_.holds_copies = true;
+  group_.Start(3);
+  group_.Tick(kAttemptTicks);
+  group_.Change({.type = MemberChangeType::kRemove, .id = ReplicaId{3}});
+  group_.Tick();
+  leader_.holds_copies = false;
+  group_.Tick();
+  EXPECT_EQ(leader_.scans, 1) << "it ends while it is measured";
+  group_.Start(4);
+  group_.Change({.type = MemberChangeType::kAddLearner, .id = ReplicaId{4}});
+  group_.Tick(kAttemptTicks);
+  EXPECT_EQ(group_.CountSnapshots(4), 1U);
+}
+
+TEST_F(DatabaseCopyTest, DamagedCopyIsWrittenAgain) {
+  BreakTransfer();
+  for (const std::string& path : leader_.disk.Paths()) {
+    if (path.starts_with("/snapshots/") && path.ends_with(".unfinished"))
+      leader_.disk.FlipBit(path, kCopyBytes / 2, 0);
+  }
+  group_.Start(3);
+  EXPECT_TRUE(group_.CatchesUp(3));
+  EXPECT_EQ(leader_.database.frozen, 2);
+}
+
+TEST_F(DatabaseCopyTest, LeaderWithoutRoomHandsOverOnlyToAVoterWithRoom) {
+  for (const uint64_t id : {1, 2}) LeaveFree(id, kCopyBytes + SteppedGroup::kReserveBytes);
+  const Term term = group_.Status(1).node.term;
+  group_.Start(3);
+  group_.Tick(200);
+  EXPECT_EQ(group_.Status(1).node.term, term);
+  LeaveFree(2, 2 * kCopyBytes);
+  EXPECT_TRUE(group_.CatchesUp(3));
+  EXPECT_EQ(group_.FindLeader(), 2U);
+}
+
 TEST_F(DatabaseCopyTest, CopyThatDoesNotFitIsNotBegunAndItsSizeIsReported) {
-  LeaveFree(1, kCopyBytes + SteppedGroup::kReserveBytes);
+  for (const uint64_t id : {1, 2}) LeaveFree(id, kCopyBytes + SteppedGroup::kReserveBytes);
   const uint64_t writes = leader_.disk.writes();
   MakeASlowAttempt();
   EXPECT_EQ(leader_.scans, 1);
@@ -114,13 +254,13 @@ TEST_F(DatabaseCopyTest, OneMembersRefusalDoesNotDelayAnother) {
 TEST_F(DatabaseCopyTest, MemberThatWasWipedDuringItsCopyDoesNotWait) {
   group_.Change({.type = MemberChangeType::kAddLearner, .id = ReplicaId{3}});
   group_.Write(60);
-  leader_.holds_saves = true;
+  leader_.holds_copies = true;
   group_.Start(3);
   group_.Tick(kAttemptTicks);
   group_.machine(3).database.rows = {};
   group_.RestartOn(3, {});
   group_.loses = [](const Message& message) { return message.from == ReplicaId{3}; };
-  leader_.holds_saves = false;
+  leader_.holds_copies = false;
   group_.Tick(2);
   ASSERT_THAT(Error(), ::testing::HasSubstr("refused")) << "that copy was for a member with data";
   group_.Write(20);
@@ -138,6 +278,7 @@ TEST_F(DatabaseCopyTest, KeptLogYieldsToACopyOnlyIfThatThenFits) {
   const uint64_t kept = group_.Status(1).kept_log_bytes;
   ASSERT_GT(kept, 4 * SteppedGroup::kReserveBytes);
   LeaveFree(1, kCopyBytes - kept + SteppedGroup::kReserveBytes);  // only the reserve is missing
+  LeaveFree(2, kCopyBytes);
   group_.Start(4);
   group_.Change({.type = MemberChangeType::kAddLearner, .id = ReplicaId{4}});
   ASSERT_TRUE(group_.TickUntil([&] { return !group_.Status(1).snapshot_errors.empty(); }));

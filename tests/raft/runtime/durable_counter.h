@@ -3,6 +3,7 @@
 #define BLIXARD_TESTS_RAFT_RUNTIME_DURABLE_COUNTER_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -44,6 +45,7 @@ struct CounterDatabase {
   absl::Status sync_error;
   absl::Status view_error;
   absl::Status restore_error;
+  std::function<void()> on_scan = [] {};  // of a view or a restore, without the mutex
 };
 
 // Every request adds 1, and its outcome is the new count.
@@ -92,10 +94,12 @@ class DurableCounter : public DurableStateMachine {
     auto view = std::make_unique<View>();
     view->count = database_.rows.count;
     view->error = database_.view_error;
+    view->on_scan = database_.on_scan;
     return view;
   }
 
   absl::Status RestoreDatabase(EntryId last, SnapshotSource& source) override {
+    database_.Get (&CounterDatabase::on_scan)();
     const absl::StatusOr<std::string> bytes = ReadAll(source);
     if (!bytes.ok()) return bytes.status();
     uint64_t count = 0;
@@ -110,10 +114,12 @@ class DurableCounter : public DurableStateMachine {
  private:
   struct View final : StateView {
     absl::Status WriteTo(SnapshotSink& sink) override {
+      on_scan();
       return error.ok() ? sink.Write(absl::StrCat(count)) : error;
     }
     uint64_t count = 0;
     absl::Status error;
+    std::function<void()> on_scan;
   };
 
   CounterDatabase& database_;

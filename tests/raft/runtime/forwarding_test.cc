@@ -160,6 +160,97 @@ TEST_F(ForwardingTest, SilenceEndsAsUnknownInTime) {
   EXPECT_EQ(Count(), 2U) << "so a refusal would have been wrong";
 }
 
+TEST_F(ForwardingTest, ProposalsWaitAsLongAsTheLeaderHoldsThem) {
+  group_.machine(1).holds_forwarded = true;
+  std::vector<const Proposed*> sent;
+  while (sent.size() < ProposalForwarder::kMaxSent) sent.push_back(&group_.Propose(2));
+  const Proposed& unsent = group_.Propose(2);
+  group_.Tick(5 * kPatienceTicks);
+  EXPECT_EQ(unsent.end, ProposalEnd::kRefused) << "no slot has become free";
+  group_.machine(1).holds_forwarded = false;
+  group_.Tick();
+  for (const Proposed* const proposed : sent) ASSERT_EQ(proposed->end, ProposalEnd::kCommitted);
+  EXPECT_EQ(Count(), 1 + sent.size());
+}
+
+TEST_F(ForwardingTest, LostNotesEndAsUnknownWhileTheLeaderHoldsOthers) {
+  Hold(Kind::kProposalEnd);
+  const Proposed& without_outcome = group_.Propose(2);
+  group_.machine(1).holds_forwarded = true;
+  const Proposed& held = group_.Propose(2);
+  Hold(Kind::kProposal);
+  const Proposed& lost = group_.Propose(2);
+  group_.Tick(2 * kPatienceTicks);
+  EXPECT_EQ(without_outcome.end, ProposalEnd::kUnknown);
+  EXPECT_EQ(lost.end, ProposalEnd::kUnknown);
+  EXPECT_FALSE(held.end.has_value());
+}
+
+TEST_F(ForwardingTest, LostRefusalEndsAsUnknown) {
+  group_.machine(1).refusal = absl::ResourceExhaustedError("the proposal queue is full");
+  Hold(Kind::kProposalEnd);
+  const Proposed& proposed = group_.Propose(2);
+  group_.Tick(kPatienceTicks);
+  EXPECT_EQ(proposed.end, ProposalEnd::kUnknown);
+}
+
+TEST_F(ForwardingTest, NewLeaderDoesNotRenewTheProposalsOfTheLastOne) {
+  Hold(Kind::kProposal);
+  const Proposed& lost = group_.Propose(2);
+  group_.loses = nullptr;
+  group_.Lead(3);
+  group_.machine(3).holds_forwarded = true;
+  group_.Propose(2);
+  group_.Tick(kElectionTicks);
+  EXPECT_EQ(lost.end, ProposalEnd::kUnknown);
+}
+
+// 0.7.0 leaves that field 0.
+TEST_F(ForwardingTest, LeaderThatDoesNotSayWhatItHoldsRenewsNothing) {
+  group_.loses = [this](const Message& message) {
+    if (!IsPeerNote(message) || ReadPeerNote(message).kind != Kind::kSequence ||
+        ReadPeerNote(message).values[2] == 0)
+      return false;
+    Message released = message;
+    released.commit = {};
+    group_.Inject(released);
+    return true;
+  };
+  EXPECT_EQ(group_.Propose(2).outcome, "2");
+  group_.machine(1).holds_forwarded = true;
+  const Proposed& proposed = group_.Propose(2);
+  group_.Tick(kPatienceTicks);
+  EXPECT_EQ(proposed.end, ProposalEnd::kUnknown);
+}
+
+TEST_F(ForwardingTest, ProposalsWaitForRoomOnTheLinkAndThenGetTheirWholeDeadline) {
+  Hold(Kind::kProposal);
+  group_.machine(2).backlog = ForwardBacklog::kFull;
+  const Proposed& first = group_.Propose(2);
+  const Proposed& second = group_.Propose(2);
+  group_.Tick(kPatienceTicks - 3);
+  EXPECT_THAT(notes_, ::testing::IsEmpty());
+  group_.machine(2).backlog = ForwardBacklog::kLong;
+  group_.Tick();
+  EXPECT_EQ(notes_.size(), 1U) << "each group may have one in flight";
+  group_.machine(2).backlog = ForwardBacklog::kShort;
+  group_.Tick(kPatienceTicks / 2);
+  DeliverNotes();
+  EXPECT_EQ(first.outcome, "2");
+  EXPECT_EQ(second.outcome, "3");
+}
+
+TEST_F(ForwardingTest, RemovedMembersProposalIsRefused) {
+  group_.Propose(3);
+  Hold(Kind::kProposal);
+  const Proposed& proposed = group_.Propose(3);
+  group_.Change({.type = MemberChangeType::kRemove, .id = ReplicaId{3}});
+  DeliverNotes();
+  EXPECT_EQ(proposed.end, ProposalEnd::kRefused);
+  EXPECT_THAT(proposed.reason.message(), ::testing::HasSubstr("not a member"));
+  EXPECT_EQ(Count(), 2U);
+}
+
 TEST_F(ForwardingTest, LostLeaderEndsItSooner) {
   Hold(Kind::kProposalEnd);
   const Proposed& proposed = group_.Propose(2);

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <latch>
 #include <memory>
 #include <new>
 #include <string>
@@ -12,6 +13,7 @@
 #include "absl/time/clock.h"
 #include "raft/runtime/blocking_calls.h"
 #include "raft/runtime/local_transport.h"
+#include "raft/runtime/replica/worker_pool.h"
 #include "raft/runtime/replica_on_disk.h"
 #include "raft/runtime/string_state_machine.h"
 #include "tests/raft/runtime/scarce_threads.h"
@@ -49,6 +51,20 @@ TEST(ShortageTest, StartWithoutThreadsIsAnErrorAndWorksLater) {
   ASSERT_TRUE(started.ok()) << started.status();
   EXPECT_GE(refused, 2) << "a replica has several threads";
   while (!ProposeAndWait((*started)->replica(), "x").ok()) absl::SleepFor(absl::Milliseconds(1));
+}
+
+TEST(ShortageTest, PoolOnDemandRunsItsJobOnceAThreadCanBeStarted) {
+  std::latch ran(1);
+  WorkerPool pool(2, WorkerPool::OnDemand{});
+  Job job(&pool, [&] { ran.count_down(); });
+  {
+    const ScarceThreads none(0);
+    job.Wake();
+    pool.RetryStart();
+    EXPECT_FALSE(ran.try_wait());
+  }
+  pool.RetryStart();
+  ran.wait();
 }
 
 TEST(ShortageTest, LackOfMemoryIsAnErrorToo) {

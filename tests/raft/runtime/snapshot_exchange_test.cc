@@ -356,22 +356,48 @@ class CheckpointExchangeTest : public SnapshotExchangeTest {
     leader_.events.clear();
   }
 
-  void Resume(const absl::Status& written) {
-    SnapshotTask task{.kind = SnapshotTask::Kind::kResume, .status = written};
+  // Of the transfer for the checkpoint at `index`.
+  SnapshotTask ResumeTask(uint64_t index, uint64_t copy_index) {
+    std::unique_ptr<SnapshotWriter> copy = leader_.store->Create(MetaOf(copy_index)).value();
+    EXPECT_THAT(copy->Write("state"), IsOk());
+    EXPECT_THAT(copy->Complete(), IsOk());
+    return {.kind = SnapshotTask::Kind::kResume,
+            .message = TaskFor(index).message,
+            .copy = std::move(copy)};
+  }
+
+  void Resume(SnapshotTask task) {
     leader_.exchange->Send(task, leader_.events);
     TickUntilEnded();
     ASSERT_THAT(leader_.events, SizeIs(1));
-    EXPECT_EQ(leader_.events[0].status, written);
+    EXPECT_EQ(leader_.events[0].status, task.status);
   }
 };
 
-TEST_F(CheckpointExchangeTest, CheckpointIsNotSentUntilAFullSnapshotReplacesIt) {
+TEST_F(CheckpointExchangeTest, CopyIsSentInPlaceOfACheckpoint) {
   WriteCheckpoint(6);
   Order(6);
   ExpectWaitsForFullSnapshot();
-  ASSERT_THAT(WriteSnapshot(*leader_.store, MetaOf(6), "state"), IsOk());
-  Resume(absl::OkStatus());
+  Resume(ResumeTask(6, 6));
   EXPECT_EQ(ReadNewest(*peer_.store).value(), "state");
+}
+
+TEST_F(CheckpointExchangeTest, OlderCopyIsAnnouncedByItsOwnEntry) {
+  WriteCheckpoint(6);
+  Order(6);
+  ExpectWaitsForFullSnapshot();
+  Resume(ResumeTask(6, 4));
+  EXPECT_EQ(leader_.transport.messages.at(0).log, MetaOf(4).last);
+}
+
+TEST_F(CheckpointExchangeTest, CopyThatWasChosenForAnotherMessageIsNotSent) {
+  WriteCheckpoint(6);
+  Order(6);
+  ExpectWaitsForFullSnapshot();
+  SnapshotTask stale = ResumeTask(6, 4);
+  ++stale.message.context;
+  leader_.exchange->Send(stale, leader_.events);
+  EXPECT_EQ(TickLeader(2), 0);
 }
 
 TEST_F(CheckpointExchangeTest, CheckpointsDuringTheWaitForASlotAreNotSubstituted) {
@@ -383,9 +409,8 @@ TEST_F(CheckpointExchangeTest, CheckpointsDuringTheWaitForASlotAreNotSubstituted
   others_.pop_front();
   ExpectWaitsForFullSnapshot();
   EXPECT_FALSE(next.is_granted());
-  ASSERT_THAT(WriteSnapshot(*leader_.store, MetaOf(8), "state"), IsOk());
   WriteCheckpoint(9);
-  Resume(absl::OkStatus());
+  Resume(ResumeTask(5, 8));
   EXPECT_EQ(peer_.store->newest(), MetaOf(8));
 }
 
@@ -395,7 +420,9 @@ TEST_F(CheckpointExchangeTest, FailedFullSnapshotFreesTheSlot) {
   Order(6);
   RequestAllSlots();
   ExpectWaitsForFullSnapshot();
-  Resume(absl::ResourceExhaustedError("disk is full"));
+  Resume({.kind = SnapshotTask::Kind::kResume,
+          .message = TaskFor(6).message,
+          .status = absl::ResourceExhaustedError("disk is full")});
   EXPECT_TRUE(others_.back().is_granted());
 }
 

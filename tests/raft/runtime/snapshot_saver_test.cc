@@ -144,8 +144,22 @@ class PieceView : public StateView {
 };
 
 SnapshotTask CopyTask(std::function<bool(int)> goes_on) {
-  return {
-      .meta = MetaOf(5), .view = std::make_unique<PieceView>(std::move(goes_on)), .is_copy = true};
+  return {.kind = SnapshotTask::Kind::kCopy,
+          .meta = MetaOf(5),
+          .view = std::make_unique<PieceView>(std::move(goes_on))};
+}
+
+TEST_F(SnapshotSaverTest, CopyIsNoSnapshotOfTheStoreAndOutlivesNewerOnes) {
+  Execute(WriteTask(6));
+  SnapshotEvent event = Execute(CopyTask([](int) { return true; }));
+  ASSERT_THAT(event.status, IsOk());
+  EXPECT_FALSE(store_->fallback().has_value());
+  for (const uint64_t index : {7, 8}) Execute(WriteTask(index));
+  const std::unique_ptr<SnapshotReader> reader = event.copy->OpenReader().value();
+  event.copy = nullptr;
+  EXPECT_EQ(files_.List("/snapshots").value().size(), SnapshotStore::kKept);
+  EXPECT_EQ(reader->stream_bytes(), 20 * kStreamBytes);
+  EXPECT_THAT(reader->Verify(), IsOk());
 }
 
 TEST_F(SnapshotSaverTest, StopEndsTheScanOfACopy) {
@@ -167,6 +181,7 @@ TEST_F(SnapshotSaverTest, CopyEndsAsSoonAsItsRestNoLongerFits) {
   }));
   EXPECT_EQ(event.status.code(), absl::StatusCode::kResourceExhausted);
   EXPECT_FALSE(event.view_failed);
+  EXPECT_GT(event.needed_bytes, 20 * kStreamBytes);
   EXPECT_LE(written, 8) << "the saver holds back less than three pieces";
 }
 

@@ -73,13 +73,15 @@ class SteppedGroup::Process final : Transport, StageClock {
         SnapshotExchange::Options{
             .cluster = config.cluster, .self = config.id, .kept_log = &*kept_log_},
         *store_, static_cast<Transport&>(*this));
-    loop_.emplace(config, std::move(node),
-                  ReplicaLoopParts{.transport = *this,
-                                   .planner = planner_,
-                                   .latencies = latencies_,
-                                   .snapshots = store_.get(),
-                                   .history = group.has_history ? kept_log_->history() : nullptr,
-                                   .propose = std::bind_front(&Process::TakeForwarded, this)});
+    loop_.emplace(
+        config, std::move(node),
+        ReplicaLoopParts{.transport = *this,
+                         .planner = planner_,
+                         .latencies = latencies_,
+                         .snapshots = store_.get(),
+                         .succession = {.spare_bytes = [this] { return wal_->space().free_bytes; }},
+                         .history = group.has_history ? kept_log_->history() : nullptr,
+                         .propose = std::bind_front(&Process::TakeForwarded, this)});
   }
   ~Process() override {
     is_dead_ = true;
@@ -124,6 +126,9 @@ class SteppedGroup::Process final : Transport, StageClock {
     return status;
   }
 
+  void DeliverFrames(size_t count) {
+    for (size_t i = 0; i < count; ++i) exchange_->Receive(frames_.at(i));
+  }
   bool has_frames() const { return !frames_.empty() && !machine_.holds_frames; }
 
   Inbox::Batch batch;
@@ -162,10 +167,15 @@ class SteppedGroup::Process final : Transport, StageClock {
         .value();
   }
 
+  bool IsHeld(const SnapshotTask& task) const {
+    if (task.kind == SnapshotTask::Kind::kFeed) return machine_.holds_feeds;
+    if (task.kind == SnapshotTask::Kind::kCopy) return machine_.holds_copies;
+    return !task.is_for_exchange() && machine_.holds_saves;
+  }
+
   void StepSnapshots() {
     for (SnapshotTask& task : std::exchange(loop_->snapshot_tasks(), {})) {
-      const bool is_feed = task.kind == SnapshotTask::Kind::kFeed;
-      if (task.is_for_exchange() ? is_feed && machine_.holds_feeds : machine_.holds_saves) {
+      if (IsHeld(task)) {
         loop_->snapshot_tasks().push_back(std::move(task));
       } else if (task.is_for_exchange()) {
         exchange_->Send(task, batch.snapshot_events);
@@ -188,6 +198,7 @@ class SteppedGroup::Process final : Transport, StageClock {
     if (const auto& peer = group_.processes_.at(static_cast<uint64_t>(to)))
       peer->frames_.emplace_back(frame);
   }
+  ForwardBacklog forward_backlog(ReplicaId) const override { return machine_.backlog; }
   TransferSlots* transfer_slots() override { return slots_; }
   uint64_t NowNanoseconds() override { return 0; }
 
@@ -329,6 +340,11 @@ const SteppedGroup::Proposed& SteppedGroup::Propose(uint64_t id, const std::stri
   processes_.at(id)->Propose(request, &proposed);
   Settle();
   return proposed;
+}
+
+void SteppedGroup::DeliverFrames(uint64_t id, size_t count) {
+  processes_.at(id)->DeliverFrames(count);
+  Settle();
 }
 
 void SteppedGroup::Read(uint64_t id, const ReadRequest& read) {

@@ -23,6 +23,7 @@
 #include "raft/runtime/replica_request.h"
 #include "raft/runtime/replica_status.h"
 #include "raft/runtime/snapshots/transfer_slots.h"
+#include "raft/runtime/transport.h"
 #include "tests/raft/runtime/durable_counter.h"
 #include "tests/raft/storage/memory_file_system.h"
 
@@ -42,11 +43,13 @@ class SteppedGroup {
     size_t copy_bytes = 0;  // pads a full snapshot
     int scans = 0;          // calls of a full snapshot's WriteTo
     bool holds_applies = false;
-    bool holds_saves = false;
+    bool holds_saves = false;  // all but copies
+    bool holds_copies = false;
     bool holds_feeds = false;
     bool holds_frames = false;     // the chunks that it receives
     bool holds_forwarded = false;  // the proposals that it has accepted from peers
     absl::Status refusal;          // of those
+    ForwardBacklog backlog = ForwardBacklog::kShort;  // of all its links
     uint64_t starts = 0;
   };
   struct Proposed final : ProposalListener {
@@ -79,6 +82,8 @@ class SteppedGroup {
   void Request(uint64_t id, ReplicaRequest request);
   // Returns where its end will be recorded, which lives as long as the group.
   const Proposed& Propose(uint64_t id, const std::string& request = "x");
+  // Delivers the first of the chunks that `holds_frames` keeps back.
+  void DeliverFrames(uint64_t id, size_t count);
   void Read(uint64_t id, const ReadRequest& read);
   // Ticks until the replica has applied all that the leader has. Returns whether it does.
   bool CatchesUp(uint64_t id);

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -17,6 +18,7 @@ namespace {
 class MultiRaftCheckpointTest : public GroupLifecycleTest {
  protected:
   ~MultiRaftCheckpointTest() override {
+    is_slow_ = false;
     for (auto& [id, host] : hosts_) host->Stop();  // before the state machines are destroyed
   }
 
@@ -39,6 +41,47 @@ class MultiRaftCheckpointTest : public GroupLifecycleTest {
     Await([&] { return raft::ProposeAndWait(*At(1, raft::ClusterId{group}), "+").ok(); });
   }
 
+  // Groups 2 to 4 get a member on host 2. Their copies or restores on `slow_host` then take all
+  // threads that they can, until `is_slow_` is cleared.
+  void BlockScansOf(uint64_t slow_host) {
+    options_.apply_threads = options_.snapshot_threads = 1;
+    config_.checkpoints = true;
+    config_.snapshot_entries = 2;
+    StartAll(2);
+    for (uint64_t group = 2; group <= 4; ++group) {
+      DatabaseOf(slow_host, group).on_scan = [this] {
+        ++scans_;
+        Await([this] { return !is_slow_; });
+      };
+      for (const uint64_t host : {1, 2}) ASSERT_EQ(Open(host, group), absl::OkStatus());
+      raft::Replica& leader = *At(1, raft::ClusterId{group});
+      while (leader.Status().counters.snapshots.taken == 0) WriteTo(group);
+      ASSERT_EQ(
+          raft::ChangeMembersAndWait(leader, {.changes = {{kAddLearner, raft::ReplicaId{2}}}}),
+          absl::OkStatus());
+    }
+    Await([this] { return scans_ > 0; });
+  }
+
+  void AwaitCheckpoints(uint64_t host, uint64_t group) {
+    const raft::ClusterId id{group};
+    const uint64_t before = At(host, id)->Status().counters.snapshots.taken;
+    Await([&] {
+      return raft::ProposeAndWait(*At(host, id), "+").ok() &&
+             At(host, id)->Status().counters.snapshots.taken >= before + 3;
+    });
+  }
+
+  void ExpectNewMembersCatchUp() {
+    is_slow_ = false;
+    for (uint64_t group = 2; group <= 4; ++group) {
+      Await([&] { return DatabaseOf(2, group).count() == DatabaseOf(1, group).count(); });
+      EXPECT_EQ(DatabaseOf(1, group).Get(&raft::CounterDatabase::frozen), 1);
+    }
+  }
+
+  std::atomic<bool> is_slow_ = true;
+  std::atomic<int> scans_ = 0;
   std::map<std::pair<uint64_t, uint64_t>, raft::CounterDatabase> databases_;
   std::deque<raft::DurableCounter> counters_;
 };
@@ -78,6 +121,26 @@ TEST_F(MultiRaftCheckpointTest, BusyGroupsGetANewMemberAndReopen) {
     EXPECT_EQ(database.count(), count + 1);
     Await([&] { return DatabaseOf(2, group).count() == count + 1; });
   }
+}
+
+TEST_F(MultiRaftCheckpointTest, CopiesStopNoGroupsCheckpoints) {
+  BlockScansOf(1);
+  ASSERT_EQ(Open(1, 1), absl::OkStatus());
+  for (uint64_t group = 1; group <= 4; ++group) AwaitCheckpoints(1, group);
+  ExpectNewMembersCatchUp();
+}
+
+TEST_F(MultiRaftCheckpointTest, RestoresStopNoOtherGroupsWrites) {
+  BlockScansOf(2);
+  config_.cluster = raft::ClusterId{1};
+  config_.voters = {config_.id};
+  ASSERT_EQ(hosts_[2]
+                ->AddGroup(config_, {.directory = Path(2), .reserve_bytes = 0},
+                           {.state_machine = counters_.emplace_back(DatabaseOf(2, 1))}, nullptr)
+                .status(),
+            absl::OkStatus());
+  AwaitCheckpoints(2, 1);
+  ExpectNewMembersCatchUp();
 }
 
 TEST_F(MultiRaftCheckpointTest, FoundedGroupGetsANewMemberBesideTheFormerOne) {
