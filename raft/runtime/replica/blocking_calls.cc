@@ -1,16 +1,11 @@
 #include "raft/runtime/blocking_calls.h"
 
 #include <glog/logging.h>
-#include <pthread.h>
-#include <semaphore.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <exception>
-#include <mutex>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -24,7 +19,7 @@
 #include "raft/runtime/read_listener.h"
 #include "raft/runtime/replica/deadline.h"
 #include "raft/runtime/replica/replica_duty.h"
-#include "raft/runtime/replica/worker_pool.h"
+#include "raft/runtime/replica/wake_up.h"
 
 namespace blixard::raft {
 namespace {
@@ -44,60 +39,10 @@ absl::StatusOr<std::string> ResultOf(const RaftProposal& proposal, ProposalEnd e
   LOG(FATAL) << "no such end: " << static_cast<int>(end);
 }
 
-// Wakes the callers of all replicas of the process. A wake-up costs more than an apply, so the
-// protocol leaves those of many callers to one thread, which starts on first need and never ends.
-// An apply thread wakes them itself, so that their next proposals gather meanwhile. Callers do not
-// wake each other, because a descheduled one would hold up the rest.
-class CallerWaker {
- public:
-  static inline std::atomic<int> sleeping_callers = 0;
-
-  static void Wake(sem_t& caller) {
-    constexpr int kFewCallers = 4;  // they would only wait longer for another thread
-    const bool is_queued = sleeping_callers > kFewCallers && ReplicaDuty::IsProtocolOf(nullptr) &&
-                           !is_forked_ && TryQueue(caller);
-    if (!is_queued) sem_post(&caller);
-  }
-
- private:
-  CallerWaker() {
-    pthread_atfork(nullptr, nullptr, [] { is_forked_ = true; });
-  }
-
-  static bool TryQueue(sem_t& caller) try {
-    static auto& waker = *new CallerWaker;
-    std::unique_lock lock(waker.mutex_);
-    waker.queued_.push_back(&caller);
-    const bool is_first = waker.queued_.size() == 1;
-    lock.unlock();
-    if (is_first) waker.job_.Wake();
-    return true;
-  } catch (const std::exception&) {  // no thread or no memory
-    return false;
-  }
-
-  void WakeQueued() {
-    std::unique_lock lock(mutex_);
-    taken_.swap(queued_);
-    lock.unlock();
-    for (sem_t* caller : taken_) sem_post(caller);
-    taken_.clear();
-  }
-
-  static inline bool is_forked_ = false;  // a child process does not have the thread
-  std::mutex mutex_;
-  std::vector<sem_t*> queued_;  // guarded by mutex_
-  std::vector<sem_t*> taken_;   // the job's
-  Job job_{nullptr, [this] { WakeQueued(); }};
-};
-
 // Shared by the waiting caller and the replica, which may respond after the caller has left.
 // Whichever is done with it last returns it to its pool.
 class Answer final : public ProposalListener, public ReadListener {
  public:
-  Answer() { sem_init(&woken_, /*pshared=*/0, /*value=*/0); }
-  ~Answer() override { sem_destroy(&woken_); }
-
   // Await or Release must follow.
   static Answer& Acquire() {
     static auto& pool = *new memory::ObjectPool<Answer>(
@@ -106,6 +51,7 @@ class Answer final : public ProposalListener, public ReadListener {
     memory::Pooled<Answer> guard = pool.Acquire();
     Answer& answer = *guard;
     answer.guard_ = std::move(guard);
+    answer.wake_up_.Prepare();
     return answer;
   }
   void Release() { const memory::Pooled<Answer> guard = std::move(guard_); }
@@ -130,9 +76,9 @@ class Answer final : public ProposalListener, public ReadListener {
 
   // Nothing when none came within `limit`.
   std::optional<absl::StatusOr<std::string>> Await(absl::Duration limit) {
-    const bool was_woken = SleepFor(limit);
+    const bool was_woken = wake_up_.Wait(limit);
     if (!is_one_done_.exchange(true)) return std::nullopt;
-    if (!was_woken) SleepFor(absl::InfiniteDuration());  // or the next call would get this wake-up
+    if (!was_woken) wake_up_.Wait(absl::InfiniteDuration());  // or the next call would get it
     std::optional<absl::StatusOr<std::string>> result = std::move(result_);
     Release();
     return result;
@@ -141,24 +87,14 @@ class Answer final : public ProposalListener, public ReadListener {
  private:
   void Set(absl::StatusOr<std::string> result) {
     result_ = std::move(result);
-    if (!is_one_done_.exchange(true)) return CallerWaker::Wake(woken_);
+    if (!is_one_done_.exchange(true)) return wake_up_.Signal();
     Release();
-  }
-
-  // Returns whether a wake-up ended the sleep.
-  bool SleepFor(absl::Duration limit) {
-    const timespec end =
-        absl::ToTimespec(absl::FromChrono(DeadlineAfter(limit).time_since_epoch()));
-    ++CallerWaker::sleeping_callers;
-    const bool was_woken = TEMP_FAILURE_RETRY(sem_clockwait(&woken_, CLOCK_MONOTONIC, &end)) == 0;
-    --CallerWaker::sleeping_callers;
-    return was_woken;
   }
 
   memory::Pooled<Answer> guard_;
   std::atomic<bool> is_one_done_ = false;  // the replica has responded, or the caller has left
   std::optional<absl::StatusOr<std::string>> result_;
-  sem_t woken_{};
+  WakeUp wake_up_;
 };
 
 absl::Status WouldBlockAllGroups() {

@@ -8,6 +8,7 @@
 #include "memory_optimization/object_pool.h"
 #include "raft/core/types.h"
 #include "raft/runtime/raft_proposal.h"
+#include "raft/runtime/replica/wake_up.h"
 
 namespace blixard::raft {
 
@@ -26,6 +27,7 @@ struct ProposalBatch {
 
   // Answers every proposal with `end` and gives it back to its pool.
   void End(ProposalEnd end) {
+    const WakeUp::Burst burst;
     for (memory::Pooled<RaftProposal>& proposal : proposals) EndProposal(*proposal, end);
     proposals.clear();
   }
