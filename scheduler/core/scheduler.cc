@@ -130,6 +130,12 @@ void Scheduler::SetCordoned(NodeId node, bool cordoned) {
   if (fleet().Contains(node)) parts_->ledger->SetCordoned(node, cordoned);
 }
 
+absl::Status Scheduler::SetUnavailable(NodeId node, bool unavailable) {
+  if (absl::Status found = parts_->CheckExists(node); !found.ok()) return found;
+  parts_->ledger->SetUnavailable(node, unavailable);
+  return absl::OkStatus();
+}
+
 absl::Status Scheduler::SetCpuFeatures(NodeId node, absl::Span<const std::string> features) {
   if (absl::Status found = parts_->CheckExists(node); !found.ok()) return found;
   const absl::StatusOr<std::string> joined = JoinCpuFeatures(features);

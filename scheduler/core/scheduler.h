@@ -134,6 +134,9 @@ class Scheduler {
   absl::Status RemoveNode(NodeId node);
   // Does nothing if the node does not exist.
   void SetCordoned(NodeId node, bool cordoned);
+  // Marks a dead node, which gets no VMs. The mark survives updates, and unlike a cordon it does
+  // not shrink the failover reserve. kNotFound.
+  absl::Status SetUnavailable(NodeId node, bool unavailable);
 
   // What the host's CPU offers, e.g. {"avx2", "aes"}. None means unknown, which restricts nothing.
   // kNotFound; kInvalidArgument.
@@ -277,18 +280,23 @@ class Scheduler {
   // kInvalidArgument.
   absl::Status SetPlacementLoad(const std::optional<LoadOptions>& options);
 
-  // Planning changes nothing, costs at least O(VMs), and treats moving VMs as pinned.
+  // Planning changes nothing, and treats moving VMs as pinned. PlanRebalance and PlanFailover cost
+  // at least O(VMs); the others visit only the VMs to move and those that affinity ties to them.
   //
   // PlanMigration returns one step, with other VMs if affinity demands it. kResourceExhausted: no
   // destination; kFailedPrecondition: a VM is pinned; kNotFound.
   absl::StatusOr<std::vector<Move>> PlanMigration(const PlacedVm& vm, NodeId to = kNoNode);
-  // Cordon the node before running the plan.
+  // Cordon the node before running the plan. A VM that is moving from or to it is a blocker.
   absl::StatusOr<DrainPlan> PlanDrain(NodeId node);
   // A VM that cannot leave by its own strategy gets `fallback`.
   absl::StatusOr<DrainPlan> PlanDrain(NodeId node, EvictionStrategy fallback);
   absl::StatusOr<RebalancePlan> PlanRebalance(const RebalanceOptions& options);
   // Plans the loss of each value of a node label, or of each node if `label` is empty.
   std::vector<DomainLoss> PlanFailover(absl::string_view label);
+  // Restarts the VMs of dead nodes where PlanFailover would put them. Fence the nodes and call
+  // SetUnavailable before running the plan, whose steps may all be in flight at once. If it has
+  // `interrupted` moves, end them and plan again. kNotFound; kFailedPrecondition: a plug-in failed.
+  absl::StatusOr<RecoveryPlan> PlanRecovery(absl::Span<const NodeId> nodes);
 
   // Checks one step of a plan again (see FirstStep), and books its targets too. Returns the moves
   // with their final cells and GPUs. Errors: as PlanMigration.

@@ -17,22 +17,11 @@
 #include "scheduler/core/scheduler.h"
 #include "scheduler/core/scheduler_parts.h"
 #include "scheduler/model/cpu_features.h"
-#include "scheduler/operations/drain.h"
-#include "scheduler/operations/failover.h"
-#include "scheduler/operations/node_loads.h"
 #include "scheduler/operations/preemption.h"
-#include "scheduler/operations/rebalance.h"
 #include "scheduler/operations/relocation.h"
 #include "scheduler/operations/trial.h"
-#include "scheduler/search/memory_limit.h"
 
 namespace blixard::scheduler {
-namespace {
-
-constexpr auto kNotCancelled = [] { return false; };
-
-}  // namespace
-
 absl::Status Scheduler::Parts::BlockedError(const BlockedVm& blocked,
                                             const PluginWatch& plugins) const {
   if (plugins.has_failed()) return plugins.status();
@@ -88,15 +77,6 @@ ResidentVm Scheduler::Parts::Resident(Transaction& transaction, uint32_t slot,
   return vm;
 }
 
-std::vector<ResidentVm> Scheduler::Parts::Residents(Transaction& transaction,
-                                                    PlacementReason reason) const {
-  std::vector<ResidentVm> residents;
-  for (uint32_t slot = 0; slot < vms.size(); ++slot) {
-    if (slots.Contains(slot)) residents.push_back(Resident(transaction, slot, reason));
-  }
-  return residents;
-}
-
 void Scheduler::Parts::Stamp(std::vector<Move>& moves, PlacementReason reason) const {
   for (Move& move : moves) {
     move.generation = vms[move.vm].generation;
@@ -146,12 +126,15 @@ absl::Status Scheduler::Parts::CheckMoving(const Move& move) const {
 void Scheduler::Parts::BookTarget(uint32_t slot, const Holding& target) {
   engine.ledger.Restore(WithoutQuota(Resident(slot).claim), target);
   mobility[slot].target = target;
+  by_target.Insert(target.node, slot);
   Reindex(slot);
 }
 
 void Scheduler::Parts::ReleaseTarget(uint32_t slot) {
   Mobility& state = mobility[slot];
-  if (state.is_moving()) engine.ledger.Leave(WithoutQuota(Resident(slot).claim), state.target);
+  if (!state.is_moving()) return;
+  engine.ledger.Leave(WithoutQuota(Resident(slot).claim), state.target);
+  by_target.Erase(state.target.node, slot);
   state.target = {};
 }
 
@@ -189,76 +172,6 @@ absl::Status Scheduler::RecordLoad(const PlacedVm& vm, uint32_t interval,
   return status;
 }
 
-absl::Status Scheduler::SetPlacementLoad(const std::optional<LoadOptions>& options) {
-  if (absl::Status valid = options.value_or(LoadOptions{}).Validate(); !valid.ok()) return valid;
-  parts_->engine.policy_state.load = nullptr;
-  if (!options) return absl::OkStatus();
-  Transaction scope(parts_->engine.journal);
-  std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kRebalance);
-  // The summary can outlive a VM, whose slot is then reused.
-  for (ResidentVm& vm : vms) vm.id = parts_->vms[vm.id].generation;
-  parts_->engine.policy_state.load = SummarizeLoad(fleet(), vms, *options);
-  // Fills the cache, which adds little here and would slow down the next placements.
-  for (size_t row = 0; row < fleet().rows(); ++row) {
-    if (fleet().room(row).vms > 0) ComputeMemoryInUse(parts_->engine, row);
-  }
-  return absl::OkStatus();
-}
-
-absl::StatusOr<std::vector<Move>> Scheduler::PlanMigration(const PlacedVm& vm, NodeId to) {
-  absl::Status valid = parts_->CheckLive(vm);
-  if (to != kNoNode) valid.Update(parts_->CheckExists(to));
-  if (!valid.ok()) return valid;
-  if (parts_->vms[vm.slot].node() == to) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the VM is already on node \"", fleet().name(to), "\""));
-  }
-  Transaction scope(parts_->engine.journal);
-  const PluginWatch plugins(parts_->engine.plugins);
-  const std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kMigrate);
-  const auto position =
-      static_cast<size_t>(std::ranges::find(vms, vm.slot, &ResidentVm::id) - vms.begin());
-  Relocation step = scheduler::PlanMigration(parts_->engine, vms, position, to);
-  if (step.blocked) return parts_->BlockedError(*step.blocked, plugins);
-  parts_->Stamp(step.moves, PlacementReason::kMigrate);
-  return std::move(step.moves);
-}
-
-absl::StatusOr<DrainPlan> Scheduler::PlanDrain(NodeId node) {
-  return PlanDrain(node, EvictionStrategy::kMigrate);
-}
-
-absl::StatusOr<DrainPlan> Scheduler::PlanDrain(NodeId node, EvictionStrategy fallback) {
-  if (absl::Status found = parts_->CheckExists(node); !found.ok()) return found;
-  Transaction scope(parts_->engine.journal);
-  const std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kDrain);
-  DrainPlan plan = scheduler::PlanDrain(parts_->engine, vms, node, fallback);
-  parts_->Stamp(plan.moves, PlacementReason::kDrain);
-  return plan;
-}
-
-absl::StatusOr<RebalancePlan> Scheduler::PlanRebalance(const RebalanceOptions& options) {
-  Transaction scope(parts_->engine.journal);
-  std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kRebalance);
-  for (ResidentVm& vm : vms) {
-    const auto state = parts_->mobility.find(static_cast<uint32_t>(vm.id));
-    const std::optional<uint32_t> moved_in =
-        state == parts_->mobility.end() ? std::nullopt : state->second.moved_in;
-    vm.is_resting =
-        moved_in && options.load.now < uint64_t{*moved_in} + options.load.rest_intervals;
-  }
-  absl::StatusOr<RebalancePlan> plan =
-      scheduler::PlanRebalance(parts_->engine, vms, options, kNotCancelled);
-  if (plan.ok()) parts_->Stamp(plan->moves, PlacementReason::kRebalance);
-  return plan;
-}
-
-std::vector<DomainLoss> Scheduler::PlanFailover(absl::string_view label) {
-  Transaction scope(parts_->engine.journal);
-  const std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kRecovery);
-  return *scheduler::PlanFailover(parts_->engine, vms, label, kNotCancelled);
-}
-
 absl::StatusOr<std::vector<Move>> Scheduler::BeginMoves(absl::Span<const Move> step) {
   Transaction scope(parts_->engine.journal);
   const PluginWatch plugins(parts_->engine.plugins);
@@ -279,7 +192,11 @@ absl::StatusOr<std::vector<Move>> Scheduler::BeginMoves(absl::Span<const Move> s
           "the VM in slot ", move.vm, " is not on the move's source node; plan again"));
     }
   }
-  Relocation checked = PlanRelocation(parts_->engine, unit);
+  const bool is_recovery = std::ranges::all_of(step, [&](const Move& move) {
+    return move.reason == PlacementReason::kRecovery && fleet().is_unavailable(move.from.node);
+  });
+  Relocation checked =
+      is_recovery ? CheckRecovery(parts_->engine, unit) : PlanRelocation(parts_->engine, unit);
   if (checked.blocked) return parts_->BlockedError(*checked.blocked, plugins);
   if (!step.empty()) parts_->Stamp(checked.moves, step[0].reason);
   for (size_t i = 0; i < unit.size(); ++i) {
@@ -295,6 +212,8 @@ absl::StatusOr<PlacedVm> Scheduler::ConfirmMove(const Move& move) {
   parts_->by_node.Erase(vm.node(), vm.slot);
   parts_->by_node.Insert(move.to.node, vm.slot);
   // Quota is not counted by node, so the two ends can swap roles.
+  parts_->by_target.Erase(move.to.node, vm.slot);
+  parts_->by_target.Insert(vm.node(), vm.slot);
   Parts::Mobility& state = parts_->mobility[vm.slot];
   state.previous_node = vm.node();
   state.moved_in = parts_->latest_interval;

@@ -56,6 +56,7 @@ struct VmRecords {
   std::vector<PlacedVm> vms;  // by slot
   uint64_t last_generation = 0;
   VmsByNode by_node;
+  VmsByNode by_target;  // the moving VMs
   VmMetadata metadata;
   memory::FlatMap<uint64_t, uint32_t> slot_by_id;
   memory::FlatMap<uint32_t, Mobility> mobility;  // by slot
@@ -355,11 +356,16 @@ struct Scheduler::Parts : internal::VmRecords {
     return absl::NotFoundError(absl::StrCat("the VM that was in slot ", slot, " has been removed"));
   }
 
+  // Defined in scheduler_plans.cc. Both lists are in the order of the slots.
+  std::vector<ResidentVm> Residents(Transaction& transaction, PlacementReason reason) const;
+  // The VMs in the slots of `closure`, and those that required affinity ties to them.
+  std::vector<ResidentVm> TiedResidents(Transaction& transaction, std::vector<uint32_t> closure,
+                                        PlacementReason reason) const;
+
   // Defined in scheduler_operations.cc.
   ResidentVm Resident(uint32_t slot) const;
   // With what plug-ins need, which is valid within `transaction`.
   ResidentVm Resident(Transaction& transaction, uint32_t slot, PlacementReason reason) const;
-  std::vector<ResidentVm> Residents(Transaction& transaction, PlacementReason reason) const;
   void Stamp(std::vector<Move>& moves, PlacementReason reason) const;
   absl::Status BlockedError(const BlockedVm& blocked, const PluginWatch& plugins) const;
   UnusedMemory::Guest GuestOf(uint32_t slot) const;

@@ -16,6 +16,12 @@ struct DrainPlan {
   std::vector<uint64_t> stops{};  // VMs that stay, and must be stopped until the maintenance ends
 };
 
+struct RecoveryPlan {
+  std::vector<Move> moves{};           // with `restarts`, unless the VM is stopped
+  std::vector<BlockedVm> left_over{};  // by ID
+  std::vector<Move> interrupted{};     // in flight from or to the lost nodes
+};
+
 struct DomainLoss {
   std::string domain{};  // the node's name or the label's value
   uint32_t nodes = 0;

@@ -16,6 +16,7 @@
 #include "absl/types/span.h"
 #include "scheduler/model/labels.h"
 #include "scheduler/operations/lost_vms.h"
+#include "scheduler/operations/ties.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/planners/place.h"
 #include "scheduler/state/transaction.h"
@@ -46,10 +47,12 @@ std::map<std::string, Domain> FindDomains(const Fleet& fleet, absl::Span<const R
   return domains;
 }
 
-// Returns nullopt if cancelled. `search_effort` is as in PackLostVms.
+// Returns nullopt if cancelled. `search_effort` is as in PackLostVms. `trials` gets every
+// placement, also those that are rolled back.
 std::optional<DomainLoss> PlanLoss(Engine& engine, const Domain& domain, size_t* search_effort,
                                    absl::FunctionRef<bool()> is_cancelled,
-                                   absl::FunctionRef<void(uint64_t)> on_last_resort) {
+                                   absl::FunctionRef<void(uint64_t)> on_last_resort,
+                                   std::vector<Move>* trials = nullptr) {
   DomainLoss loss = {.nodes = static_cast<uint32_t>(domain.nodes.size()),
                      .vms = static_cast<uint32_t>(domain.vms.size())};
   Transaction transaction(engine.journal);
@@ -68,7 +71,14 @@ std::optional<DomainLoss> PlanLoss(Engine& engine, const Domain& domain, size_t*
   const auto place = [&](absl::Span<const ResidentVm> unit, const std::vector<VmToPlace>& gang) {
     was_cancelled = was_cancelled || is_cancelled();
     if (was_cancelled) return true;
-    const Decision decision = PlacePreferring(engine, gang).back();
+    const std::vector<Decision> decisions = PlacePreferring(engine, gang);
+    const Decision& decision = decisions.back();
+    for (size_t i = 0; trials != nullptr && decision.is_placed() && i < unit.size(); ++i) {
+      trials->push_back({.vm = unit[i].id,
+                         .from = unit[i].holding,
+                         .to = decisions[i].holding,
+                         .restarts = !unit[i].is_stopped});
+    }
     if (!decision.is_placed() && unit.size() == 1)
       reasons[unit[0].id] = ExplainSearch(engine, unit[0].id, gang[0].claim, decision);
     return decision.is_placed();
@@ -112,6 +122,33 @@ absl::StatusOr<std::vector<DomainLoss>> PlanFailover(
     losses.push_back(*std::move(loss));
   }
   return losses;
+}
+
+RecoveryPlan PlanRecovery(Engine& engine, absl::Span<const NodeId> nodes,
+                          absl::Span<const ResidentVm> vms) {
+  Domain domain = {.nodes = {nodes.begin(), nodes.end()}};
+  for (const ResidentVm& vm : vms) domain.vms.push_back(&vm);
+  size_t effort = 0;
+  std::vector<Move> trials;
+  std::optional<DomainLoss> loss =
+      PlanLoss(engine, domain, &effort, [] { return false; }, [](uint64_t) {}, &trials);
+  RecoveryPlan plan = {.left_over = std::move(loss->left_over)};
+
+  // The last trial of each VM stands. Consecutive moves of tied VMs are one step.
+  const Ties ties(engine.ledger.groups(), vms);
+  std::map<uint64_t, uint32_t> closures;
+  for (size_t i = 0; i < vms.size(); ++i) closures[vms[i].id] = ties.closure(i).front();
+  for (const BlockedVm& blocked : plan.left_over) closures.erase(blocked.vm);
+  std::optional<uint32_t> later;
+  for (auto trial = trials.rbegin(); trial != trials.rend(); ++trial) {
+    const auto closure = closures.extract(trial->vm);
+    if (closure.empty()) continue;
+    if (std::exchange(later, closure.mapped()) == closure.mapped())
+      plan.moves.back().with_previous = true;
+    plan.moves.push_back(*trial);
+  }
+  std::ranges::reverse(plan.moves);
+  return plan;
 }
 
 }  // namespace blixard::scheduler

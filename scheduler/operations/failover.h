@@ -25,6 +25,10 @@ absl::StatusOr<std::vector<DomainLoss>> PlanFailover(
     absl::FunctionRef<bool()> is_cancelled,
     absl::FunctionRef<void(uint64_t)> on_last_resort = [](uint64_t) {});
 
+// The moves of that check for the loss of `nodes`, whose VMs are `vms`. Changes nothing.
+RecoveryPlan PlanRecovery(Engine& engine, absl::Span<const NodeId> nodes,
+                          absl::Span<const ResidentVm> vms);
+
 }  // namespace blixard::scheduler
 
 #endif  // BLIXARD_SCHEDULER_OPERATIONS_FAILOVER_H_

@@ -8,6 +8,7 @@
 
 #include "absl/types/span.h"
 #include "scheduler/operations/rule_excess.h"
+#include "scheduler/operations/ties.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/planners/place.h"
 #include "scheduler/search/query.h"
@@ -144,6 +145,25 @@ class Relocator {
   std::vector<Move> moves_;
 };
 
+// Whether a further member on `row` keeps the group's required affinity and anti-affinity, if the
+// members on unavailable nodes may be ignored.
+bool SuitsSurvivors(const Ledger& ledger, GroupTable::GroupId group, size_t row) {
+  for (size_t i = 0; i < ledger.groups().rule_count(group); ++i) {
+    const GroupTable::RuleView view = ledger.groups().rule(group, i);
+    if (!view.rule.required || view.rule.kind == GroupRuleKind::kSpread) continue;
+    const uint32_t domain = view.DomainOf(row);
+    if (domain == NodePartition::kNoDomain) return false;
+    const bool is_tying = IsTying(view.rule);
+    const bool suits_all_members = is_tying == (view.counts.at(domain) > 0);
+    if (suits_all_members) continue;
+    for (const auto& [other, members] : ledger.groups().members_by_row(group)) {
+      if (ledger.fleet().is_unavailable(Fleet::IdOfRow(other))) continue;
+      if (is_tying || view.DomainOf(other) == domain) return false;
+    }
+  }
+  return true;
+}
+
 }  // namespace
 
 Relocation PlanRelocation(Engine& engine, absl::Span<const VmToMove> unit) {
@@ -154,6 +174,22 @@ Relocation PlanRelocation(Engine& engine, absl::Span<const VmToMove> unit) {
     }
   }
   return Relocator(engine, unit).Run();
+}
+
+Relocation CheckRecovery(Engine& engine, absl::Span<const VmToMove> unit) {
+  std::vector<VmToMove> ungrouped(unit.begin(), unit.end());
+  for (VmToMove& each : ungrouped) each.vm.claim.group_count = 0;
+  Relocation step = PlanRelocation(engine, ungrouped);
+  Transaction trial(engine.journal);
+  for (size_t i = 0; i < step.moves.size(); ++i) {
+    const Holding& target = step.moves[i].to;
+    for (const GroupTable::GroupId group : GroupsOf(unit[i].vm.claim)) {
+      if (!SuitsSurvivors(engine.ledger, group, Fleet::RowOf(target.node)))
+        return {.blocked = BlockedVm{unit[i].vm.id, Misfit::kGroup}};
+    }
+    trial.Allocate(WithoutQuota(unit[i].vm.claim), target);
+  }
+  return step;
 }
 
 }  // namespace blixard::scheduler

@@ -34,6 +34,11 @@ struct Relocation {
 // Misfit::kCordoned. Changes nothing, and may run within a transaction.
 Relocation PlanRelocation(Engine& engine, absl::Span<const VmToMove> unit);
 
+// PlanRelocation for a step of a recovery, whose VMs are on unavailable nodes and have targets. Its
+// packing has judged the group rules without VMs that are still booked there, so this checks
+// required affinity and anti-affinity only against the surviving members, and no spread.
+Relocation CheckRecovery(Engine& engine, absl::Span<const VmToMove> unit);
+
 }  // namespace blixard::scheduler
 
 #endif  // BLIXARD_SCHEDULER_OPERATIONS_RELOCATION_H_

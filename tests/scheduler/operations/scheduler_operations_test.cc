@@ -139,6 +139,29 @@ TEST_F(SchedulerOperationsTest, DrainMovesTiedVmsAndNamesBlockers) {
   EXPECT_EQ(UsedVcpus(), "3 8");
 }
 
+TEST_F(SchedulerOperationsTest, ArrivingVmBlocksADrainUntilItsMoveEnds) {
+  const PlacedVm vm = Place(2, "a");
+  const Move aborted = Begin(vm);
+  scheduler.SetCordoned(b, true);
+  const DrainPlan plan = scheduler.PlanDrain(b, EvictionStrategy::kStop).value();
+  ASSERT_EQ(plan.blocked.size(), 1U);
+  EXPECT_EQ(plan.blocked[0].vm, vm.slot);
+  EXPECT_EQ(plan.blocked[0].message, "it is moving to this node");
+  ASSERT_TRUE(scheduler.AbortMove(aborted).ok());
+  EXPECT_TRUE(scheduler.PlanDrain(b)->blocked.empty());
+
+  scheduler.SetCordoned(b, false);
+  ASSERT_TRUE(scheduler.ConfirmMove(Begin(vm)).ok());
+  EXPECT_TRUE(scheduler.PlanDrain(a)->blocked.empty());
+  EXPECT_TRUE(scheduler.PlanDrain(b)->blocked.empty());
+  EXPECT_EQ(scheduler.PlanDrain(b)->moves.size(), 1U);
+
+  Begin(vm);
+  EXPECT_EQ(scheduler.PlanDrain(a)->blocked.size(), 1U);
+  scheduler.Remove(vm);
+  EXPECT_TRUE(scheduler.PlanDrain(a)->blocked.empty());
+}
+
 TEST_F(SchedulerOperationsTest, Consolidates) {
   Place(1, "a");
   Place(4, "b");

@@ -1,0 +1,134 @@
+// Scheduler::SetUnavailable and PlanRecovery, in fleets described by hand.
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
+#include "gtest/gtest.h"
+#include "scheduler/core/scheduler.h"
+#include "tests/scheduler/small_fleet.h"
+
+namespace blixard::scheduler {
+namespace {
+
+class RecoveryTest : public SmallFleetTest {
+ protected:
+  RecoveryPlan Lose(NodeId node) {
+    EXPECT_EQ(scheduler_.SetUnavailable(node, true), absl::OkStatus());
+    return scheduler_.PlanRecovery({node}).value();
+  }
+  void Run(absl::Span<const Move> plan) {
+    for (; !plan.empty(); plan.remove_prefix(FirstStep(plan).size())) {
+      const auto step = scheduler_.BeginMoves(FirstStep(plan));
+      ASSERT_EQ(step.status(), absl::OkStatus());
+      for (const Move& move : *step) ASSERT_TRUE(scheduler_.ConfirmMove(move).ok());
+    }
+  }
+  PlacedVm AdoptOn(const std::string& node, uint32_t vcpus = 2) {
+    return Adopt({.vm = {Size(vcpus)}, .node = node});
+  }
+};
+
+TEST_F(RecoveryTest, UsesTheReserveThatPlacementSpares) {
+  for (int i = 0; i < 4; ++i) AddInZone(absl::StrCat("h", i), "z");
+  ASSERT_TRUE(scheduler_.SetFailoverReserve(25).ok());
+  while (scheduler_.Place({.vm = {Size(2)}}).ok()) continue;
+  const NodeId dead = fleet_.Find("h0");
+  ASSERT_TRUE(scheduler_.PlanFailover("").at(0).is_absorbed());
+
+  const RecoveryPlan plan = Lose(dead);
+  EXPECT_TRUE(absl::IsResourceExhausted(scheduler_.Place({.vm = {Size(2)}}).status()));
+  EXPECT_EQ(plan.moves.size(), 8U);
+  EXPECT_TRUE(plan.left_over.empty());
+  Run(plan.moves);
+  EXPECT_TRUE(scheduler_.VmsOn(dead).empty());
+}
+
+TEST_F(RecoveryTest, RestartsRunningVmsWhateverTheirEvictionStrategy) {
+  const NodeId dead = AddInZone("a", "z");
+  AddInZone("b", "z");
+  const PlacedVm running = AdoptOn("a");
+  const PlacedVm stopped = AdoptOn("a");
+  const PlacedVm pinned = AdoptOn("a");
+  ASSERT_TRUE(
+      scheduler_
+          .SetOptions(running, {.eviction = EvictionStrategy::kStop, .can_migrate_live = false})
+          .ok());
+  ASSERT_TRUE(scheduler_.SetOptions(stopped, {.is_stopped = true}).ok());
+  ASSERT_TRUE(scheduler_.SetOptions(pinned, {.is_pinned = true}).ok());
+
+  const RecoveryPlan plan = Lose(dead);
+  ASSERT_EQ(plan.moves.size(), 2U);
+  EXPECT_EQ(plan.moves[0].vm, running.slot);
+  EXPECT_TRUE(plan.moves[0].restarts);
+  EXPECT_FALSE(plan.moves[1].restarts);
+  ASSERT_EQ(plan.left_over.size(), 1U);
+  EXPECT_EQ(plan.left_over[0].vm, pinned.slot);
+  Run(plan.moves);
+  EXPECT_EQ(scheduler_.VmsOn(dead).size(), 1U);
+}
+
+TEST_F(RecoveryTest, ListsTheMovesFromAndToTheLostNodes) {
+  const NodeId a = AddInZone("a", "z");
+  const NodeId b = AddInZone("b", "z");
+  const NodeId c = AddInZone("c", "z");
+  const std::vector<Move> moves =
+      scheduler_.BeginMoves(scheduler_.PlanMigration(AdoptOn("a"), b).value()).value();
+  EXPECT_EQ(scheduler_.PlanRecovery({b})->interrupted, moves);
+  EXPECT_EQ(scheduler_.PlanRecovery({a, b, a})->interrupted, moves);
+  EXPECT_TRUE(scheduler_.PlanRecovery({c})->interrupted.empty());
+
+  const RecoveryPlan first = Lose(a);
+  EXPECT_TRUE(first.moves.empty());
+  ASSERT_TRUE(scheduler_.AbortMove(first.interrupted.at(0)).ok());
+  const RecoveryPlan second = Lose(a);
+  EXPECT_EQ(second.moves.size(), 1U);
+  EXPECT_TRUE(second.interrupted.empty());
+}
+
+TEST_F(RecoveryTest, UnavailableNodeGetsNoVmsUntilTheMarkIsCleared) {
+  const NodeSpec spec = {.name = "a", .capacity = Size(8, 8)};
+  const NodeId node = Add(spec);
+  ASSERT_TRUE(scheduler_.SetUnavailable(node, true).ok());
+  ASSERT_TRUE(scheduler_.UpdateNode(spec).ok());
+  ASSERT_TRUE(scheduler_.ReconfigureNode(spec).ok());
+  EXPECT_EQ(Count({.vm = {Size(8)}}), 0U);
+  ASSERT_TRUE(scheduler_.SetUnavailable(node, false).ok());
+  EXPECT_EQ(Count({.vm = {Size(8)}}), 1U);
+}
+
+TEST_F(RecoveryTest, RefusesUnknownNodes) {
+  EXPECT_TRUE(absl::IsNotFound(scheduler_.SetUnavailable(NodeId{9}, true)));
+  EXPECT_TRUE(absl::IsNotFound(scheduler_.PlanRecovery({NodeId{9}}).status()));
+  EXPECT_TRUE(scheduler_.PlanRecovery({})->moves.empty());
+}
+
+TEST_F(RecoveryTest, RefusesAStepThatHasComeToBreakAntiAffinity) {
+  const NodeId dead = AddInZone("a", "z");
+  AddInZone("b", "z");
+  DefineGroup({{.kind = GroupRuleKind::kApart}});
+  Adopt(Member(2, "a"));
+  const RecoveryPlan plan = Lose(dead);
+  const PlacedVm rival = Adopt(Member(2, "b"));
+  EXPECT_TRUE(absl::IsResourceExhausted(scheduler_.BeginMoves(plan.moves).status()));
+  scheduler_.Remove(rival);
+  EXPECT_TRUE(scheduler_.BeginMoves(plan.moves).ok());
+}
+
+TEST_F(RecoveryTest, RefusesAStepThatHasComeToBreakAffinity) {
+  const NodeId dead = AddInZone("a", "z");
+  AddInZone("b", "z");
+  DefineGroup({{.kind = GroupRuleKind::kTogether}});
+  Adopt(Member(2, "a"));
+  const RecoveryPlan plan = Lose(dead);
+  AddInZone("c", "z");
+  const PlacedVm partner = Adopt(Member(2, "c"));
+  EXPECT_TRUE(absl::IsResourceExhausted(scheduler_.BeginMoves(plan.moves).status()));
+  scheduler_.Remove(partner);
+  EXPECT_TRUE(scheduler_.BeginMoves(plan.moves).ok());
+}
+
+}  // namespace
+}  // namespace blixard::scheduler
