@@ -112,7 +112,14 @@ std::vector<ResidentVm> PackLostVms(Engine& engine, std::vector<ResidentVm> vms,
   }
   std::vector<ResidentVm> left_over = PackInOrder(engine, running, nodes, place);
   for (const ResidentVm& vm : stopped) searched.Allocate(vm.claim, vm.holding);
+  // A member that is left over must not draw stopped ones away from those that have restarted.
+  std::vector<ResidentVm> tied;
+  std::ranges::copy_if(left_over, std::back_inserter(tied), [&](const ResidentVm& vm) {
+    return !FindTyingGroups(engine.ledger.groups(), vm.claim).empty();
+  });
+  for (const ResidentVm& vm : tied) searched.Release(vm.claim, vm.holding);
   std::ranges::move(PackInOrder(engine, stopped, {}, place), std::back_inserter(left_over));
+  for (const ResidentVm& vm : tied) searched.Allocate(vm.claim, vm.holding);
   searched.Commit();
   return left_over;
 }

@@ -130,5 +130,69 @@ TEST_F(RecoveryTest, RefusesAStepThatHasComeToBreakAffinity) {
   EXPECT_TRUE(scheduler_.BeginMoves(plan.moves).ok());
 }
 
+TEST_F(RecoveryTest, StoppedMemberDoesNotFollowALeftOverOneAwayFromItsGroup) {
+  const NodeId dead = AddInZone("dead", "old");
+  AddInZone("small", "old", 1);
+  AddInZone("other", "new", 4);
+  DefineGroup({{.kind = GroupRuleKind::kTogether, .key = "zone"}});
+  Adopt(Member(8, "dead"));
+  const PlacedVm fitting = Adopt(Member(4, "dead"));
+  ASSERT_TRUE(scheduler_.SetOptions(Adopt(Member(1, "dead")), {.is_stopped = true}).ok());
+
+  const RecoveryPlan plan = Lose(dead);
+  ASSERT_EQ(plan.moves.size(), 1U);
+  EXPECT_EQ(plan.moves[0].vm, fitting.slot);
+  EXPECT_EQ(plan.left_over.size(), 2U);
+}
+
+// In each case, either lost VM fits alone, so only their interaction leaves one over.
+class FailoverOfTwoVmsTest : public RecoveryTest {
+ protected:
+  size_t CountLeftOver() { return scheduler_.PlanFailover("").at(0).left_over.size(); }
+};
+
+TEST_F(FailoverOfTwoVmsTest, CountsTheCapacityThatTheFirstTakes) {
+  AddInZone("a", "z");
+  AddInZone("b", "z", 7);
+  AdoptOn("a", 4);
+  AdoptOn("a", 4);
+  EXPECT_EQ(CountLeftOver(), 1U);
+  AddInZone("c", "z", 4);
+  EXPECT_EQ(CountLeftOver(), 0U);
+}
+
+TEST_F(FailoverOfTwoVmsTest, CountsTheGpuThatTheFirstTakes) {
+  Add({.name = "a", .capacity = Size(16, 64), .devices = {{"T4", 2}}});
+  Add({.name = "b", .capacity = Size(16, 64), .devices = {{"T4", 1}}});
+  for (int i = 0; i < 2; ++i)
+    Adopt({.vm = {.resources = Size(1), .devices = {.count = 1}}, .node = "a"});
+  EXPECT_EQ(CountLeftOver(), 1U);
+  Add({.name = "c", .capacity = Size(16, 64), .devices = {{"T4", 1}}});
+  EXPECT_EQ(CountLeftOver(), 0U);
+}
+
+TEST_F(FailoverOfTwoVmsTest, CountsTheZoneThatTheFirstTakes) {
+  AddInZone("a", "z");
+  for (const char* name : {"b", "c", "d"}) AddInZone(name, "y");
+  DefineGroup({{.kind = GroupRuleKind::kApart, .key = "zone"}});
+  for (int i = 0; i < 2; ++i) Adopt(Member(1, "a"));
+  EXPECT_EQ(CountLeftOver(), 1U);
+  AddInZone("e", "x");
+  EXPECT_EQ(CountLeftOver(), 0U);
+}
+
+TEST_F(FailoverOfTwoVmsTest, CountsTheNodeThatAPluginThenRejects) {
+  AddInZone("a", "z");
+  AddInZone("b", "z");
+  for (int i = 0; i < 2; ++i) AdoptOn("a");
+  const auto is_empty = [](const PluginRequest&, const PluginNode& node) {
+    return node.fleet().view(node.id()).used.vcpu_milli == 0;
+  };
+  ASSERT_TRUE(scheduler_.AddPlugin({.name = "one-vm", .filter = is_empty}).ok());
+  EXPECT_EQ(CountLeftOver(), 1U);
+  AddInZone("c", "z");
+  EXPECT_EQ(CountLeftOver(), 0U);
+}
+
 }  // namespace
 }  // namespace blixard::scheduler
