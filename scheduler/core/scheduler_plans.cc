@@ -32,6 +32,7 @@ constexpr auto kNotCancelled = [] { return false; };
 std::vector<ResidentVm> Scheduler::Parts::Residents(Transaction& transaction,
                                                     PlacementReason reason) const {
   std::vector<ResidentVm> residents;
+  residents.reserve(slots.size());
   for (uint32_t slot = 0; slot < vms.size(); ++slot) {
     if (slots.Contains(slot)) residents.push_back(Resident(transaction, slot, reason));
   }
@@ -126,7 +127,9 @@ absl::StatusOr<RebalancePlan> Scheduler::PlanRebalance(const RebalanceOptions& o
 }
 
 std::vector<DomainLoss> Scheduler::PlanFailover(absl::string_view label) {
-  Transaction scope(parts_->engine.journal);
+  // Within a transaction of the engine, the undo logs of all domains would pile up.
+  Journal journal(*parts_->ledger);
+  Transaction scope(journal);
   const std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kRecovery);
   return *scheduler::PlanFailover(parts_->engine, vms, label, kNotCancelled);
 }

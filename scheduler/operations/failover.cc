@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
+#include <ranges>
 #include <set>
 #include <string>
 #include <utility>
@@ -16,6 +16,7 @@
 #include "absl/types/span.h"
 #include "scheduler/model/labels.h"
 #include "scheduler/operations/lost_vms.h"
+#include "scheduler/operations/spare_nodes.h"
 #include "scheduler/operations/ties.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/planners/place.h"
@@ -47,61 +48,94 @@ std::map<std::string, Domain> FindDomains(const Fleet& fleet, absl::Span<const R
   return domains;
 }
 
-// Returns nullopt if cancelled. `search_effort` is as in PackLostVms. `trials` gets every
-// placement, also those that are rolled back.
-std::optional<DomainLoss> PlanLoss(Engine& engine, const Domain& domain, size_t* search_effort,
-                                   absl::FunctionRef<bool()> is_cancelled,
-                                   absl::FunctionRef<void(uint64_t)> on_last_resort,
-                                   std::vector<Move>* trials = nullptr) {
-  DomainLoss loss = {.nodes = static_cast<uint32_t>(domain.nodes.size()),
-                     .vms = static_cast<uint32_t>(domain.vms.size())};
-  Transaction transaction(engine.journal);
+// Marks the domain's nodes as unavailable until the transaction ends. Returns the VMs that may
+// move, and adds the others to `left_over`.
+std::vector<const ResidentVm*> LoseDomain(Transaction& transaction, const Domain& domain,
+                                          std::vector<BlockedVm>& left_over) {
   for (const NodeId node : domain.nodes) transaction.SetUnavailable(node, true);
-  std::vector<ResidentVm> vms;
+  std::vector<const ResidentVm*> movable;
+  movable.reserve(domain.vms.size());
   for (const ResidentVm* vm : domain.vms) {
-    if (vm->is_movable) {
-      vms.push_back(*vm);
-      vms.back().claim.cpu_features = {};  // it boots again
-    } else {
-      loss.left_over.push_back(ExplainImmovable(*vm));
-    }
+    vm->is_movable ? movable.push_back(vm) : left_over.push_back(ExplainImmovable(*vm));
   }
+  return movable;
+}
+
+struct LossPacking {
+  std::vector<Move> moves{};  // in the order of their placement
+  std::vector<BlockedVm> left_over{};
+  std::set<uint64_t> last_resorts{};  // the VMs that fit only such a node
   bool was_cancelled = false;
+};
+
+// Keeps the last placement of each VM that is not left over: the others were rolled back.
+void DropRolledBackMoves(LossPacking& packing) {
+  std::set<uint64_t> settled;
+  for (const BlockedVm& blocked : packing.left_over) settled.insert(blocked.vm);
+  std::vector<Move> kept;
+  for (const Move& move : packing.moves | std::views::reverse) {
+    if (settled.insert(move.vm).second) kept.push_back(move);
+  }
+  packing.moves.assign(kept.rbegin(), kept.rend());
+}
+
+// Moves the VMs within the open transaction. `search_effort` is as in PackLostVms. The moves
+// include those of attempts that were rolled back.
+LossPacking PackLoss(Engine& engine, absl::Span<const ResidentVm* const> lost,
+                     size_t* search_effort, absl::FunctionRef<bool()> is_cancelled) {
+  std::vector<ResidentVm> vms;
+  vms.reserve(lost.size());
+  for (const ResidentVm* vm : lost)
+    vms.emplace_back(*vm).claim.cpu_features = {};  // it boots again
+  LossPacking packing;
   std::map<uint64_t, BlockedVm> reasons;
   const auto place = [&](absl::Span<const ResidentVm> unit, const std::vector<VmToPlace>& gang) {
-    was_cancelled = was_cancelled || is_cancelled();
-    if (was_cancelled) return true;
+    packing.was_cancelled = packing.was_cancelled || is_cancelled();
+    if (packing.was_cancelled) return true;
     const std::vector<Decision> decisions = PlacePreferring(engine, gang);
-    const Decision& decision = decisions.back();
-    for (size_t i = 0; trials != nullptr && decision.is_placed() && i < unit.size(); ++i) {
-      trials->push_back({.vm = unit[i].id,
-                         .from = unit[i].holding,
-                         .to = decisions[i].holding,
-                         .restarts = !unit[i].is_stopped});
+    if (!decisions.back().is_placed()) {
+      if (unit.size() == 1)
+        reasons[unit[0].id] = ExplainSearch(engine, unit[0].id, gang[0].claim, decisions.back());
+      return false;
     }
-    if (!decision.is_placed() && unit.size() == 1)
-      reasons[unit[0].id] = ExplainSearch(engine, unit[0].id, gang[0].claim, decision);
-    return decision.is_placed();
+    for (size_t i = 0; i < unit.size(); ++i) {
+      packing.moves.push_back({.vm = unit[i].id,
+                               .from = unit[i].holding,
+                               .to = decisions[i].holding,
+                               .restarts = !unit[i].is_stopped});
+    }
+    return true;
   };
   std::vector<ResidentVm> retried;
-  std::set<uint64_t> last_resorts;
   for (ResidentVm& vm : PackLostVms(engine, std::move(vms), place, search_effort)) {
     if (vm.claim.last_resort_rows == nullptr) {
-      loss.left_over.push_back(reasons.at(vm.id));
+      packing.left_over.push_back(reasons.at(vm.id));
       continue;
     }
     vm.claim.excluded_rows = vm.claim.last_resort_rows = nullptr;
     retried.push_back(vm);
-    last_resorts.insert(vm.id);
+    packing.last_resorts.insert(vm.id);
   }
   for (const ResidentVm& vm : PackLostVms(engine, std::move(retried), place)) {
-    loss.left_over.push_back(reasons.at(vm.id));
-    last_resorts.erase(vm.id);
+    packing.left_over.push_back(reasons.at(vm.id));
+    packing.last_resorts.erase(vm.id);
   }
-  std::ranges::for_each(last_resorts, on_last_resort);
-  if (was_cancelled) return std::nullopt;
-  std::ranges::sort(loss.left_over, {}, &BlockedVm::vm);
-  return loss;
+  return packing;
+}
+
+void AddLeftOver(const LossPacking& packing, std::vector<BlockedVm>& left_over) {
+  left_over.insert(left_over.end(), packing.left_over.begin(), packing.left_over.end());
+  std::ranges::sort(left_over, {}, &BlockedVm::vm);
+}
+
+// Makes one step of consecutive moves of tied VMs.
+void JoinTiedMoves(const GroupTable& groups, absl::Span<const ResidentVm> vms,
+                   std::vector<Move>& moves) {
+  const Ties ties(groups, vms);
+  std::map<uint64_t, uint32_t> closures;
+  for (size_t i = 0; i < vms.size(); ++i) closures[vms[i].id] = ties.closure(i).front();
+  for (size_t i = 1; i < moves.size(); ++i)
+    moves[i].with_previous = closures.at(moves[i].vm) == closures.at(moves[i - 1].vm);
 }
 
 }  // namespace
@@ -112,14 +146,22 @@ absl::StatusOr<std::vector<DomainLoss>> PlanFailover(
   // In a large and full cluster, every domain would need a search.
   constexpr size_t kMaxSearchEffort = 65'536;
   size_t effort = 0;
+  SpareNodes spare(engine);
   std::vector<DomainLoss> losses;
   for (const auto& [name, domain] : FindDomains(engine.ledger.fleet(), vms, label)) {
-    std::optional<DomainLoss> loss =
-        PlanLoss(engine, domain, effort < kMaxSearchEffort ? &effort : nullptr, is_cancelled,
-                 on_last_resort);
-    if (!loss) return absl::CancelledError("the failover check was cancelled");
-    loss->domain = name;
-    losses.push_back(*std::move(loss));
+    DomainLoss& loss =
+        losses.emplace_back(DomainLoss{.domain = name,
+                                       .nodes = static_cast<uint32_t>(domain.nodes.size()),
+                                       .vms = static_cast<uint32_t>(domain.vms.size())});
+    Transaction trial(engine.journal);
+    const std::vector<const ResidentVm*> lost = LoseDomain(trial, domain, loss.left_over);
+    const LossPacking packing =
+        spare.SurelyAbsorb(lost)
+            ? LossPacking{.was_cancelled = !lost.empty() && is_cancelled()}
+            : PackLoss(engine, lost, effort < kMaxSearchEffort ? &effort : nullptr, is_cancelled);
+    if (packing.was_cancelled) return absl::CancelledError("the failover check was cancelled");
+    std::ranges::for_each(packing.last_resorts, on_last_resort);
+    AddLeftOver(packing, loss.left_over);
   }
   return losses;
 }
@@ -128,26 +170,15 @@ RecoveryPlan PlanRecovery(Engine& engine, absl::Span<const NodeId> nodes,
                           absl::Span<const ResidentVm> vms) {
   Domain domain = {.nodes = {nodes.begin(), nodes.end()}};
   for (const ResidentVm& vm : vms) domain.vms.push_back(&vm);
+  RecoveryPlan plan;
+  Transaction trial(engine.journal);
   size_t effort = 0;
-  std::vector<Move> trials;
-  std::optional<DomainLoss> loss =
-      PlanLoss(engine, domain, &effort, [] { return false; }, [](uint64_t) {}, &trials);
-  RecoveryPlan plan = {.left_over = std::move(loss->left_over)};
-
-  // The last trial of each VM stands. Consecutive moves of tied VMs are one step.
-  const Ties ties(engine.ledger.groups(), vms);
-  std::map<uint64_t, uint32_t> closures;
-  for (size_t i = 0; i < vms.size(); ++i) closures[vms[i].id] = ties.closure(i).front();
-  for (const BlockedVm& blocked : plan.left_over) closures.erase(blocked.vm);
-  std::optional<uint32_t> later;
-  for (auto trial = trials.rbegin(); trial != trials.rend(); ++trial) {
-    const auto closure = closures.extract(trial->vm);
-    if (closure.empty()) continue;
-    if (std::exchange(later, closure.mapped()) == closure.mapped())
-      plan.moves.back().with_previous = true;
-    plan.moves.push_back(*trial);
-  }
-  std::ranges::reverse(plan.moves);
+  LossPacking packing =
+      PackLoss(engine, LoseDomain(trial, domain, plan.left_over), &effort, [] { return false; });
+  AddLeftOver(packing, plan.left_over);
+  DropRolledBackMoves(packing);
+  plan.moves = std::move(packing.moves);
+  JoinTiedMoves(engine.ledger.groups(), vms, plan.moves);
   return plan;
 }
 

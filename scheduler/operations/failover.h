@@ -16,8 +16,9 @@ namespace blixard::scheduler {
 
 // For each value of the node label `label`, or each node if it is empty: takes those nodes out of
 // service and moves their VMs by PackLostVms. Pinned VMs are always left over, and nodes without
-// the label are never lost. An absorbed loss is proven by a placement; a better packing may exist
-// for one that is not. `on_last_resort` gets the ID of each VM that fits only such a node.
+// the label are never lost. An absorbed loss is proven by that packing, or by SpareNodes; a better
+// packing may exist for one that is not. `on_last_resort` gets the ID of each VM that fits only
+// such a node.
 //
 // Returns the domains by name, or kCancelled once `is_cancelled` returns true. Changes nothing.
 absl::StatusOr<std::vector<DomainLoss>> PlanFailover(
