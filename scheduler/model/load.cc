@@ -1,7 +1,6 @@
 #include "scheduler/model/load.h"
 
 #include <algorithm>
-#include <numeric>
 
 #include "absl/strings/str_cat.h"
 
@@ -9,6 +8,14 @@ namespace blixard::scheduler {
 namespace {
 
 constexpr uint32_t kMaxSteps = 254;
+
+// The loops over a window are written so that compilers vectorize them: a summary of the load runs
+// them for every VM.
+uint16_t CountKnown(const std::array<uint8_t, LoadHistory::kIntervals>& window) {
+  uint16_t known = 0;
+  for (const uint8_t steps : window) known += steps != 0;
+  return known;
+}
 
 }  // namespace
 
@@ -84,19 +91,20 @@ std::array<uint8_t, LoadHistory::kIntervals> LoadHistory::Window(uint32_t now) c
   return window;
 }
 
-uint32_t LoadHistory::CountSamples(uint32_t now) const {
-  return kIntervals - static_cast<uint32_t>(std::ranges::count(Window(now), 0));
-}
+uint32_t LoadHistory::CountSamples(uint32_t now) const { return CountKnown(Window(now)); }
 
 LoadHistory::Series LoadHistory::Replay(uint32_t now) const {
   const std::array<uint8_t, kIntervals> window = Window(now);
-  const auto known = static_cast<float>(kIntervals - std::ranges::count(window, 0));
-  const float mean =
-      static_cast<float>(std::reduce(window.begin(), window.end(), 0U)) / std::max(known, 1.0F);
+  int32_t sum = 0;
+  for (const uint8_t steps : window) sum += steps;
+  const float mean = static_cast<float>(sum) / std::max<float>(CountKnown(window), 1);
   const float unit = static_cast<float>(unit_milli_) / 1000;
   Series series;
-  for (size_t i = 0; i < kIntervals; ++i)
-    series[i] = ((window[i] == 0 ? mean : static_cast<float>(window[i])) - 1) * unit;
+  for (size_t i = 0; i < kIntervals; ++i) {
+    const int32_t steps = window[i];
+    const int32_t is_gap = steps == 0;
+    series[i] = (static_cast<float>(steps) + static_cast<float>(is_gap) * mean - 1) * unit;
+  }
   for (size_t i = kIntervals; i > 0 && window[i - 1] == 0; --i)
     series[i - 1] = static_cast<float>(latest_cpu_milli_) / 1000;
   return series;

@@ -7,6 +7,8 @@
 #include <optional>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
+
 namespace blixard::scheduler {
 namespace {
 
@@ -50,13 +52,28 @@ float ComputeBusyLevel(const Series& series) {
   constexpr float kShareAbove = 0.05F;
   constexpr auto kMaxSamplesAbove =
       static_cast<size_t>(kShareAbove / std::ranges::min(kWeights)) + 1;
-  std::array<std::pair<float, float>, LoadHistory::kIntervals> samples;
-  for (size_t i = 0; i < series.size(); ++i) samples[i] = {series[i], kWeights[i]};
-  std::ranges::partial_sort(samples, samples.begin() + kMaxSamplesAbove, std::greater());
-  size_t last = 0;
-  for (float above = samples[0].second; above < kShareAbove && last + 1 < kMaxSamplesAbove;)
-    above += samples[++last].second;
-  return samples[last].first;
+  // The least of the maxima of that many disjoint subsets is a lower bound, so only the samples
+  // above it need sorting.
+  std::array<float, 32> maxima;
+  static_assert(maxima.size() >= kMaxSamplesAbove && LoadHistory::kIntervals % maxima.size() == 0);
+  std::copy_n(series.begin(), maxima.size(), maxima.begin());
+  for (size_t first = maxima.size(); first < series.size(); first += maxima.size()) {
+    for (size_t i = 0; i < maxima.size(); ++i) maxima[i] = std::max(maxima[i], series[first + i]);
+  }
+  const auto [bound, peak] = std::ranges::minmax(maxima);
+  if (bound == peak) return peak;
+  absl::InlinedVector<std::pair<float, float>, LoadHistory::kIntervals> samples;
+  for (size_t i = 0; i < series.size(); ++i) {
+    if (series[i] > bound) samples.emplace_back(series[i], kWeights[i]);
+  }
+  const size_t sorted = std::min(samples.size(), kMaxSamplesAbove);
+  std::ranges::partial_sort(samples, samples.begin() + sorted, std::greater());
+  float above = 0;
+  for (size_t i = 0; i < sorted; ++i) {
+    above += samples[i].second;
+    if (above >= kShareAbove || i + 1 == kMaxSamplesAbove) return samples[i].first;
+  }
+  return bound;
 }
 
 }  // namespace
@@ -86,7 +103,10 @@ Load Load::Unknown(const Resources& size) {
 }
 
 void Load::Add(const Load& other, float sign) {
-  for (size_t i = 0; i < cores.size(); ++i) cores[i] += sign * other.cores[i];
+  for (size_t i = 0; i < cores.size(); i += 4) {
+    const Quad sum = QuadAt(cores, i) + sign * QuadAt(other.cores, i);
+    std::memcpy(&cores[i], &sum, sizeof(sum));
+  }
   mean_cores += sign * other.mean_cores;
   booked_memory_mib += sign * other.booked_memory_mib;
   trend += sign * other.trend;
@@ -166,14 +186,16 @@ float NodeLoad::ComputePeakCpu() const {
 }
 
 std::vector<NodeLoad> SumNodeLoads(const Fleet& fleet, absl::Span<const ResidentVm> vms,
-                                   const LoadOptions& options) {
+                                   const LoadOptions& options, VisitLoad visit) {
   std::vector<NodeLoad> nodes;
   nodes.reserve(fleet.rows());
   for (size_t row = 0; row < fleet.rows(); ++row) nodes.emplace_back(fleet, row, options);
   std::vector<Resources> listed(fleet.rows());
   for (const ResidentVm& vm : vms) {
     const size_t row = Fleet::RowOf(vm.holding.node);
-    nodes[row].load().Add(Load::Of(vm, options.now));
+    const Load load = Load::Of(vm, options.now);
+    visit(vm, load);
+    nodes[row].load().Add(load);
     listed[row] = listed[row] + vm.claim.demand.resources;
   }
   for (size_t row = 0; row < fleet.rows(); ++row) {
@@ -206,24 +228,24 @@ std::shared_ptr<LoadSummary> SummarizeLoad(const Fleet& fleet, absl::Span<const 
                                            const LoadOptions& options) {
   const auto summary = std::make_shared<LoadSummary>();
   summary->threshold = static_cast<float>(options.threshold_percent) / 100;
-  for (const ResidentVm& vm : vms) {
-    if (vm.is_stopped || vm.load == nullptr || !vm.load->FindLatest(options.now)) continue;
-    const Load load = Load::Of(vm, options.now);
+  const auto is_measured = [&](const ResidentVm& vm) {
+    return !vm.is_stopped && vm.load != nullptr && vm.load->FindLatest(options.now);
+  };
+  summary->has_samples = std::ranges::any_of(vms, is_measured);
+  if (!summary->has_samples) return summary;
+  std::vector<int32_t> listed_mib(fleet.rows());
+  const auto add_vm = [&](const ResidentVm& vm, const Load& load) {
+    listed_mib[Fleet::RowOf(vm.holding.node)] +=
+        static_cast<int32_t>(vm.claim.demand.resources.memory_mib);
+    if (!is_measured(vm)) return;
     summary->vms.push_back(
         {.id = vm.id,
          .load = {static_cast<uint32_t>(1000 * ComputeBusyLevel(load.cores)) + 1,
                   std::max(static_cast<uint32_t>(load.memory_mib + load.unknown_memory_mib), 1U)}});
-  }
-  summary->has_samples = !summary->vms.empty();
-  if (!summary->has_samples) return summary;
+  };
+  const std::vector<NodeLoad> nodes = SumNodeLoads(fleet, vms, options, add_vm);
   summary->vms.shrink_to_fit();
   std::ranges::sort(summary->vms, {}, &LoadSummary::Vm::id);
-  const std::vector<NodeLoad> nodes = SumNodeLoads(fleet, vms, options);
-  std::vector<int32_t> listed_mib(nodes.size());
-  for (const ResidentVm& vm : vms) {
-    listed_mib[Fleet::RowOf(vm.holding.node)] +=
-        static_cast<int32_t>(vm.claim.demand.resources.memory_mib);
-  }
   summary->nodes.resize(nodes.size());
   for (size_t row = 0; row < nodes.size(); ++row) {
     const NodeRoom& room = fleet.room(row);

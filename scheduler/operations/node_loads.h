@@ -13,6 +13,7 @@
 #include <memory>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
 #include "scheduler/model/load.h"
 #include "scheduler/operations/resident_vm.h"
@@ -90,9 +91,11 @@ class NodeLoad {
   bool overcommits_memory_;
 };
 
-// By row. Bookings of no listed VM count as unknown load. O(VMs).
-std::vector<NodeLoad> SumNodeLoads(const Fleet& fleet, absl::Span<const ResidentVm> vms,
-                                   const LoadOptions& options);
+// By row. Bookings of no listed VM count as unknown load. `visit` gets each VM's load. O(VMs).
+using VisitLoad = absl::FunctionRef<void(const ResidentVm&, const Load&)>;
+std::vector<NodeLoad> SumNodeLoads(
+    const Fleet& fleet, absl::Span<const ResidentVm> vms, const LoadOptions& options,
+    VisitLoad visit = [](const ResidentVm&, const Load&) {});
 
 // By node ID: those whose latest samples are above a threshold.
 struct Overload {
