@@ -172,8 +172,13 @@ class Attempt {
     });
   }
 
-  // The rows that pass every constraint that evictions cannot change.
-  std::vector<uint32_t> FindEligible(const Preemptor& vm, const PreemptibleIndex::Bounds& bounds) {
+  // Bitmaps of the rows that pass every constraint that evictions cannot change, and of those among
+  // them that satisfy the group rules without any.
+  struct EligibleRows {
+    std::vector<uint64_t> all{};
+    std::vector<uint64_t> compliant{};
+  };
+  EligibleRows FindEligible(const Preemptor& vm) {
     const Query query(engine_, vm.claim);
     const auto keep = [&](NodeSet set, bool of_groups) {
       for (const auto& [constraint, reason] : query.constraints().hard()) {
@@ -188,16 +193,9 @@ class Attempt {
     };
     const NodeSet eligible = keep(engine_.index.schedulable(), false);
     const NodeSet compliant = keep(eligible, true);
-    std::vector<uint32_t> rows;
-    rows.reserve(eligible.count);
-    eligible.ForEach([&, end = index_.rows()](size_t row) {
-      if (row >= end || (vm.node != kNoNode && row != Fleet::RowOf(vm.node))) return;
-      if (compliant.Contains(row) || bounds.MayShareGroup(row, vm.claim)) {
-        rows.push_back(static_cast<uint32_t>(row));
-      }
-    });
     engine_.work += eligible.count / 16;
-    return rows;
+    return {.all = {eligible.words.begin(), eligible.words.end()},
+            .compliant = {compliant.words.begin(), compliant.words.end()}};
   }
 
   // One pass over the nodes. It skips each node whose largest VMs cannot beat the best solution.
@@ -210,7 +208,13 @@ class Attempt {
     size_t max_victims = UINT32_MAX;
     size_t ties_left = kTieBreakNodes;
     uint64_t work_limit = UINT64_MAX;
-    for (const uint32_t row : FindEligible(vm, *bounds)) {
+    const EligibleRows rows = FindEligible(vm);
+    const NodeSet eligible = {.words = rows.all};
+    const NodeSet compliant = {.words = rows.compliant};
+    const size_t first = vm.node == kNoNode ? 0 : Fleet::RowOf(vm.node);
+    const size_t end = std::min(index_.rows(), vm.node == kNoNode ? SIZE_MAX : first + 1);
+    for (size_t row = eligible.FindFirst(first); row < end; row = eligible.FindFirst(row + 1)) {
+      if (!compliant.Contains(row) && !bounds->MayShareGroup(row, vm.claim)) continue;
       const auto& [vcpu, memory, disk] = fleet.room(row).free;
       const Amounts free =
           wants_gpus ? AvailableAmounts(fleet, row) : Amounts{{vcpu, memory, disk, 0}};
