@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -21,20 +22,17 @@ struct Amounts {
 
   // An overfull disk does not reject a VM that needs none.
   bool Covers(const Amounts& wanted) const {
-    bool covers = true;
-    for (size_t i = 0; i < kSize; ++i)
-      covers &= of[i] >= (wanted.of[i] == 0 ? INT32_MIN : wanted.of[i]);
-    return covers;
+    const auto lacks = std::bit_cast<std::array<uint64_t, 2>>((vector() < wanted.vector()) &
+                                                              (wanted.vector() != 0));
+    return (lacks[0] | lacks[1]) == 0;
   }
 
   // The VMs of one node use at most kMaxAmount, so sums within a node do not overflow.
-  friend Amounts operator+(Amounts left, const Amounts& right) {
-    for (size_t i = 0; i < kSize; ++i) left.of[i] += right.of[i];
-    return left;
+  friend Amounts operator+(const Amounts& left, const Amounts& right) {
+    return std::bit_cast<Amounts>(left.vector() + right.vector());
   }
-  friend Amounts operator-(Amounts left, const Amounts& right) {
-    for (size_t i = 0; i < kSize; ++i) left.of[i] -= right.of[i];
-    return left;
+  friend Amounts operator-(const Amounts& left, const Amounts& right) {
+    return std::bit_cast<Amounts>(left.vector() - right.vector());
   }
   friend Amounts Max(Amounts left, const Amounts& right) {
     for (size_t i = 0; i < kSize; ++i) left.of[i] = std::max(left.of[i], right.of[i]);
@@ -45,6 +43,11 @@ struct Amounts {
     return left;
   }
   friend auto operator<=>(const Amounts&, const Amounts&) = default;
+
+ private:
+  // Searches spend most of their time on these operations, which g++ does not vectorize by itself.
+  using Vector = int32_t __attribute__((vector_size(sizeof(of))));
+  Vector vector() const { return std::bit_cast<Vector>(of); }
 };
 
 inline Amounts AmountsOf(const Demand& demand) {

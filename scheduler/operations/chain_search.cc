@@ -27,6 +27,7 @@ ChainSearch::ChainSearch(Draft& draft, const TargetWeights& weights)
       last_target_(draft.shape_count(), kNoRow) {}
 
 size_t ChainSearch::Estimate(const Draft::Resident& resident) const {
+  if (revisions_.empty()) return 1;  // spares a cache miss per VM while nothing is learned
   const size_t cost = cost_[resident.shape];
   return cost == 1 || draft_.ties().closure(resident.vm).size() > 1 ? 1 : cost;
 }

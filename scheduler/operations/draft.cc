@@ -96,30 +96,33 @@ void Draft::MoveLoad(const Entry& move, int32_t sign) {
 
 void Draft::ClassifyVms() {
   SpecTable specs;
-  std::map<std::tuple<ShapeId, TenantTable::TenantId, float, uint32_t, absl::string_view, uintptr_t,
+  std::map<std::tuple<ShapeId, TenantTable::TenantId, float, absl::string_view, uintptr_t,
                       uintptr_t, uintptr_t, uint32_t, uint32_t>,
            uint32_t>
       shapes;
-  for (uint32_t vm = 0; vm < vms_.size(); ++vm) {
+  const auto find_shape = [&](uint32_t vm) {
     const Claim& claim = vms_[vm].claim;
-    if (load_) {  // no two VMs have the same history
-      residents_.push_back({.size = AmountsOf(claim.demand), .vm = vm, .shape = vm});
-      continue;
-    }
+    const auto next = static_cast<uint32_t>(shape_count_);
+    // No two VMs have the same history. Where a group member may go depends on where it is. A named
+    // plug-in can tell all VMs apart.
+    if (load_ || claim.group_count > 0 || claim.identity != nullptr) return next;
     const absl::StatusOr<ShapeId> spec = specs.Acquire(*claim.vm);
-    // Where a group member may go depends on where it is. A named plug-in can tell all VMs apart.
-    const bool is_unique = !spec.ok() || claim.group_count > 0 || claim.identity != nullptr;
-    const std::tuple key(spec.value_or(ShapeId{}), claim.tenant,
-                         is_unique ? 0 : Penalty(claim, source(vm)).preferences,
-                         is_unique ? vm : kNoIndex, claim.cpu_features,
-                         reinterpret_cast<uintptr_t>(claim.excluded_rows),
+    if (!spec.ok()) return next;
+    const std::tuple key(*spec, claim.tenant, Penalty(claim, source(vm)).preferences,
+                         claim.cpu_features, reinterpret_cast<uintptr_t>(claim.excluded_rows),
                          reinterpret_cast<uintptr_t>(claim.exclusions),
                          reinterpret_cast<uintptr_t>(claim.last_resort_rows),
                          std::bit_floor(claim.load[0]), std::bit_floor(claim.load[1]));
-    const uint32_t shape = shapes.try_emplace(key, shapes.size()).first->second;
-    residents_.push_back({.size = AmountsOf(claim.demand), .vm = vm, .shape = shape});
+    return shapes.try_emplace(key, next).first->second;
+  };
+  residents_.reserve(vms_.size());
+  for (uint32_t vm = 0; vm < vms_.size(); ++vm) {
+    const uint32_t shape = find_shape(vm);
+    shape_count_ += shape == shape_count_;
+    residents_.push_back({.size = AmountsOf(vms_[vm].claim.demand), .vm = vm, .shape = shape});
   }
-  shape_count_ = load_ ? vms_.size() : shapes.size();
+  for (uint32_t row = 0; row < nodes_.size(); ++row)
+    nodes_[row].residents.reserve(fleet().room(row).vms);
   for (uint32_t vm = 0; vm < vms_.size(); ++vm) {
     if (CanMove(vm)) AddResident(vm);
   }

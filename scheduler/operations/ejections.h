@@ -51,22 +51,27 @@ class EjectionSearch {
   static constexpr size_t kMaxCost = 1024;  // bounds the recursion
 
   // `rest` is at least the sum of the affordable `residents`.
-  void Extend(absl::Span<const Draft::Resident> residents, Amounts rest) {
+  void Extend(absl::Span<const Draft::Resident> residents, const Amounts& rest) {
     const Amounts usable = current_.usable;
+    const size_t affordable = max_cost_ - current_.cost;
+    Amounts later = rest;
     for (size_t i = 0; i < residents.size() && steps_left_ > 0; ++i) {
-      if (!(usable + rest).Covers(wanted_)) break;
+      if (!(usable + later).Covers(wanted_)) break;
       const size_t cost = cost_of_(residents[i]);
       if (cost > max_cost_) continue;
-      rest = rest - residents[i].size;
+      later = later - residents[i].size;
       const bool is_repeat = i > 0 && residents[i].shape == residents[i - 1].shape &&
                              draft_.fleet().room(row_).parts == 0;
-      if (is_repeat || current_.cost + cost > max_cost_) continue;
+      if (is_repeat || cost > affordable) continue;
       --steps_left_;
+      const Amounts freed = usable + residents[i].size;
+      const bool covers = freed.Covers(wanted_);
+      if (!covers && cost == affordable) continue;
       current_.vms.push_back(residents[i].vm);
       current_.cost += cost;
-      current_.usable = usable + residents[i].size;
-      const bool is_enough = current_.usable.Covers(wanted_) && visit_(row_, current_);
-      if (!is_enough && current_.cost < max_cost_) Extend(residents.subspan(i + 1), rest);
+      current_.usable = freed;
+      const bool is_enough = covers && visit_(row_, current_);
+      if (!is_enough && cost < affordable) Extend(residents.subspan(i + 1), later);
       current_.cost -= cost;
       current_.vms.pop_back();
     }

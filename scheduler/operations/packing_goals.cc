@@ -57,7 +57,9 @@ class Defragmentation final : public PackingGoal {
     for (const uint32_t row : draft.schedulable_rows()) {
       Transaction trial(draft.engine().journal);
       for (const Draft::Resident& resident : draft.nodes()[row].residents) {
-        trial.Release(draft.vms()[resident.vm].claim, draft.vms()[resident.vm].holding);
+        // The large VM is in no group and has no quota, so only the amounts matter.
+        const ResidentVm& vm = draft.vms()[resident.vm];
+        trial.Release({.demand = vm.claim.demand, .counts_for_tenant = false}, vm.holding);
       }
       is_eligible_[row] = CheckNode(draft.engine(), claim, Fleet::IdOfRow(row),
                                     CheckFor::kPlacement) == Misfit::kNone;

@@ -7,12 +7,14 @@
 #include <memory>
 #include <numeric>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "memory_optimization/flat_map.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/model/policy_names.h"
 #include "scheduler/operations/balance_search.h"
@@ -39,26 +41,37 @@ VmSpec FindLargestVm(absl::Span<const ResidentVm> vms) {
           .huge_page_mib = largest.huge_page_mib};
 }
 
-std::map<GroupTable::GroupId, uint32_t> MeasureGroups(Draft& draft) {
-  std::map<GroupTable::GroupId, uint32_t> violations;
+// The excess of each group that violates a required rule.
+using GroupExcess = std::map<GroupTable::GroupId, uint32_t>;
+
+GroupExcess MeasureGroups(const Draft& draft) {
+  memory::FlatMap<GroupTable::GroupId, bool> seen;
+  GroupExcess violations;
   for (const ResidentVm& vm : draft.vms()) {
     for (const GroupTable::GroupId group : GroupsOf(vm.claim)) {
-      if (!violations.contains(group)) violations[group] = CountExcess(draft.ledger(), group);
+      if (!seen.try_emplace(group).second) continue;
+      if (const uint32_t excess = CountExcess(draft.ledger(), group)) violations[group] = excess;
     }
   }
   return violations;
 }
 
-uint32_t CountViolations(Draft& draft) {
+// `violations` are those without the draft's moves, which affect only the groups of their VMs.
+uint32_t CountViolations(const Draft& draft, GroupExcess violations) {
+  std::set<GroupTable::GroupId> affected;
+  for (const Draft::Entry& move : draft.moves()) {
+    for (const GroupTable::GroupId group : GroupsOf(draft.vms()[move.vm].claim)) {
+      if (affected.insert(group).second) violations[group] = CountExcess(draft.ledger(), group);
+    }
+  }
   uint32_t sum = 0;
-  for (const auto& [group, violations] : MeasureGroups(draft)) sum += violations;
+  for (const auto& [group, excess] : violations) sum += excess;
   return sum;
 }
 
 // Smallest first, because small VMs migrate fastest.
-VmList FindMembersOfViolatedGroups(Draft& draft) {
-  const auto violations = MeasureGroups(draft);
-  const auto is_violated = [&](GroupTable::GroupId group) { return violations.at(group) > 0; };
+VmList FindMembersOfViolatedGroups(Draft& draft, const GroupExcess& violations) {
+  const auto is_violated = [&](GroupTable::GroupId group) { return violations.contains(group); };
   VmList members;
   for (uint32_t vm = 0; vm < draft.vms().size(); ++vm) {
     if (std::ranges::any_of(GroupsOf(draft.vms()[vm].claim), is_violated)) members.push_back(vm);
@@ -79,8 +92,8 @@ bool MayRepair(Draft& draft, uint32_t vm) {
 }
 
 // Repairs by single moves first, and then by chains and with tied VMs.
-void RepairRules(Draft& draft, const RebalanceOptions& options) {
-  const VmList members = FindMembersOfViolatedGroups(draft);
+void RepairRules(Draft& draft, const RebalanceOptions& options, const GroupExcess& violations) {
+  const VmList members = FindMembersOfViolatedGroups(draft, violations);
   ChainSearch chains(
       draft, options.goal == RebalanceGoal::kBalance ? kLeastLoaded : TargetWeights{.sparse = 0});
   for (const size_t max_cost : {size_t{1}, size_t{options.max_moves}}) {
@@ -108,7 +121,8 @@ uint64_t ComputeWorkLimit(const RebalanceOptions& options, size_t vms) {
 }
 
 // Repairs go first and may use any node, even if that makes the measure worse.
-void Search(Draft& draft, const RebalanceOptions& options, RebalancePlan& plan) {
+void Search(Draft& draft, const RebalanceOptions& options, const GroupExcess& violations,
+            RebalancePlan& plan) {
   if (options.goal == RebalanceGoal::kLoad) return RelieveOverload(draft, options, plan);
   std::unique_ptr<PackingGoal> goal;
   if (options.goal == RebalanceGoal::kConsolidate) goal = MakeConsolidation(draft);
@@ -120,7 +134,7 @@ void Search(Draft& draft, const RebalanceOptions& options, RebalancePlan& plan) 
   const uint64_t max_work = ComputeWorkLimit(options, draft.vms().size());
   // Rules that cannot be repaired must not starve the goal.
   draft.SetWorkLimit(max_work / 2);
-  RepairRules(draft, options);
+  RepairRules(draft, options, violations);
   plan.is_truncated = draft.MustStop();
   const std::vector<Draft::Entry> repairs = draft.moves();
   plan.repair_moves = static_cast<uint32_t>(repairs.size());
@@ -153,12 +167,13 @@ absl::StatusOr<RebalancePlan> PlanRebalance(const Engine& engine, absl::Span<con
   }
   Draft draft(engine, vms, is_cancelled,
               options.goal == RebalanceGoal::kLoad ? &options.load : nullptr);
-  plan.violations_before = CountViolations(draft);
-  Search(draft, options, plan);
+  const GroupExcess violations = MeasureGroups(draft);
+  plan.violations_before = CountViolations(draft, violations);
+  Search(draft, options, violations, plan);
   plan.is_truncated |= draft.cuts() > 0 && draft.moves().size() < options.max_moves;
   if (draft.was_cancelled()) return absl::CancelledError("rebalancing was cancelled");
   if (absl::Status called = draft.plugin_status(); !called.ok()) return called;
-  plan.violations_after = CountViolations(draft);
+  plan.violations_after = CountViolations(draft, violations);
   for (const auto& [vm, to, with_previous] : draft.moves()) {
     plan.moves.push_back(
         {.vm = vms[vm].id, .from = vms[vm].holding, .to = to, .with_previous = with_previous});
