@@ -47,6 +47,7 @@ class Writer {
       Fields(*this, value);
     }
   }
+  void operator()(SettableFlag flag) { (*this)(static_cast<bool>(flag)); }
   void operator()(const std::string& text) { Put<uint8_t>(text); }
   template <class Item>
   void operator()(const std::vector<Item>& items) {
@@ -113,6 +114,7 @@ class Reader {
     }
   }
   void operator()(bool& flag) { flag = GetFlag(); }
+  void operator()(SettableFlag& flag) { flag = GetFlag(); }
   void operator()(std::string& text) { Get(in_.Get<uint8_t>(), text); }
   template <class Item>
   void operator()(std::vector<Item>& items) {

@@ -54,6 +54,25 @@ struct Overcommit {
   friend bool operator==(const Overcommit&, const Overcommit&) = default;
 };
 
+// Reads, compares and encodes as a bool, and also remembers whether a value was assigned.
+class SettableFlag {
+ public:
+  constexpr SettableFlag() = default;
+  // NOLINTBEGIN(google-explicit-constructor): it stands in for a bool
+  constexpr SettableFlag(bool value) : value_(value), is_set_(true) {}
+  constexpr operator bool() const { return value_; }
+  // NOLINTEND(google-explicit-constructor)
+
+  constexpr SettableFlag& operator|=(bool other) { return *this = value_ || other; }
+  constexpr SettableFlag& operator&=(bool other) { return *this = value_ && other; }
+
+  constexpr bool is_set() const { return is_set_; }
+
+ private:
+  bool value_ = false;
+  bool is_set_ = false;
+};
+
 struct NodeSpec {
   std::string name;
   Resources capacity{};
@@ -63,7 +82,8 @@ struct NodeSpec {
   std::vector<DeviceSpec> devices{};  // GPUs
   std::vector<Label> labels{};
   std::vector<Taint> taints{};
-  bool cordoned = false;  // takes no further VM
+  // The node takes no further VM. If this is not set, Scheduler's updates keep the node's cordon.
+  SettableFlag cordoned{};
   // Kept for the host. Subtracted before overcommit, and from the cells in proportion to their
   // size.
   Resources reserved{};

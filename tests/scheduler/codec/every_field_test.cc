@@ -93,6 +93,7 @@ class FieldChanger {
 
   static void Change(std::string& text) { text = "changed"; }
   static void Change(bool& flag) { flag = !flag; }
+  static void Change(SettableFlag& flag) { flag = !flag; }
   template <class T>
   static void Change(T& number) {
     if constexpr (std::is_enum_v<T>) {
