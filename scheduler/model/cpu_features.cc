@@ -49,8 +49,24 @@ absl::Status JoinCpuFeaturesInto(absl::Span<const std::string> names, std::strin
 
 std::vector<std::string> SplitCpuFeatures(absl::string_view joined) {
   std::vector<std::string> names;
-  while (!joined.empty()) names.emplace_back(TakeName(joined));
+  SplitCpuFeaturesInto(joined, names);
   return names;
+}
+
+void SplitCpuFeaturesInto(absl::string_view joined, std::vector<std::string>& names) {
+  size_t count = 0;
+  for (; !joined.empty(); ++count) {
+    const absl::string_view name = TakeName(joined);
+    (count < names.size() ? names[count] : names.emplace_back()).assign(name.data(), name.size());
+  }
+  names.resize(count);
+}
+
+bool IsSplitOf(absl::Span<const std::string> names, absl::string_view joined) {
+  for (const std::string& name : names) {
+    if (joined.empty() || TakeName(joined) != name) return false;
+  }
+  return joined.empty();
 }
 
 absl::string_view FindMissingCpuFeature(const CpuPair& cpus) {

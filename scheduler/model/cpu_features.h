@@ -22,6 +22,10 @@ absl::StatusOr<std::string> JoinCpuFeatures(absl::Span<const std::string> names)
 // The same into a buffer. Allocates only if that grows, or for more names than any real CPU has.
 absl::Status JoinCpuFeaturesInto(absl::Span<const std::string> names, std::string& joined);
 std::vector<std::string> SplitCpuFeatures(absl::string_view joined);
+// The same into a list, whose strings keep their memory.
+void SplitCpuFeaturesInto(absl::string_view joined, std::vector<std::string>& names);
+// Whether splitting `joined` gives exactly these names. Much faster than joining them.
+bool IsSplitOf(absl::Span<const std::string> names, absl::string_view joined);
 
 // The first feature of `guest` that `host` lacks; empty if the guest can migrate there.
 struct CpuPair {

@@ -57,6 +57,7 @@ void Fleet::SetUnavailable(NodeId node, bool unavailable) {
 void Fleet::SetCpuFeatures(NodeId node, absl::string_view features) {
   CHECK(Contains(node)) << "node " << node;
   origins_[RowOf(node)].cpu_features = features.empty() ? PooledName() : PooledName(features);
+  has_had_cpu_features_ |= !features.empty();
   spec_log_.Add(RowOf(node));
 }
 

@@ -120,6 +120,9 @@ class Fleet {
   // From JoinCpuFeatures. Like the mark above, they are not part of the spec and survive updates.
   void SetCpuFeatures(NodeId node, absl::string_view features);
   absl::string_view cpu_features(size_t row) const { return origins_[row].cpu_features.view(); }
+  // The same as a shared string, which is cheap to copy.
+  const PooledName& shared_cpu_features(size_t row) const { return origins_[row].cpu_features; }
+  bool has_had_cpu_features() const { return has_had_cpu_features_; }  // some node
 
   // Creates or replaces a pool. Its VMs stay, even if it no longer selects their nodes or has room
   // for them. O(nodes) if the selection changes. kInvalidArgument; kResourceExhausted.
@@ -307,6 +310,7 @@ class Fleet {
   EndTimes ends_;
   std::vector<uint32_t> numa_vms_;  // by row: the VMs that ask for cells or have some
   size_t cell_resource_nodes_ = 0;
+  bool has_had_cpu_features_ = false;
   // Of vCPUs and memory, for the failover reserve.
   std::array<int64_t, 2> allocatable_{};
   std::array<int64_t, 2> free_{};

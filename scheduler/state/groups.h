@@ -55,6 +55,10 @@ class GroupTable {
   // kInvalidArgument; kAlreadyExists; kResourceExhausted past kMaxGroups.
   absl::StatusOr<GroupId> Define(const Fleet& fleet, absl::string_view name,
                                  std::vector<GroupRule> rules);
+  // Undoes Remove, also if implicit groups have used up kMaxGroups.
+  void Restore(const Fleet& fleet, absl::string_view name, std::vector<GroupRule> rules) {
+    Insert(fleet, name, std::move(rules));
+  }
   // Replaces the rules. The members stay, even if they violate them. kInvalidArgument; kNotFound.
   absl::Status SetRules(const Fleet& fleet, absl::string_view name, std::vector<GroupRule> rules);
   // For groups of the program's own, whose names users cannot give: `rules()` makes them when there

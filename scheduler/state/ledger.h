@@ -159,6 +159,9 @@ class Ledger {
     return groups_.SetRules(fleet_, name, std::move(rules));
   }
   absl::Status RemoveGroup(absl::string_view name) { return groups_.Remove(name); }
+  void RestoreGroup(absl::string_view name, std::vector<GroupRule> rules) {
+    groups_.Restore(fleet_, name, std::move(rules));
+  }
   absl::Status SetQuota(absl::string_view tenant, TenantQuota quota);
 
   // Looks names up. kInvalidArgument; kNotFound: a group or pool; kResourceExhausted: there are as
