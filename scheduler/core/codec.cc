@@ -15,10 +15,10 @@
 namespace blixard::scheduler {
 namespace stored_values {
 
-absl::Status CheckVersion(uint8_t version) {
+absl::Status CheckVersion(uint8_t version, uint8_t newest) {
   if (version == 0) return absl::DataLossError("format version: want 1 or more, got 0");
-  if (version <= kVersion) return absl::OkStatus();
-  return absl::UnimplementedError(absl::StrCat("format version: want at most ", int{kVersion},
+  if (version <= newest) return absl::OkStatus();
+  return absl::UnimplementedError(absl::StrCat("format version: want at most ", int{newest},
                                                ", got ", int{version},
                                                "; a newer release wrote this data"));
 }
@@ -26,12 +26,18 @@ absl::Status CheckVersion(uint8_t version) {
 absl::StatusOr<Frame> ReadFrame(absl::string_view bytes) {
   memory::ByteReader in(bytes);
   const auto version = in.Get<uint8_t>("format version");
-  if (!in.ok()) return in.status();
-  if (absl::Status known = CheckVersion(version); !known.ok()) return known;
   const Type type{in.Get<uint8_t>("type")};
+  const uint8_t newest = type == Type::kRecord ? kRestartVersion : kVersion;
+  if (absl::Status known = CheckVersion(version, newest); in.ok() && !known.ok()) return known;
   const absl::string_view fields = in.GetView(in.Get<uint32_t>("length"), "encoded value");
   if (!in.ok()) return in.status();
-  return Frame{.type = type, .fields = fields, .rest = in.rest()};
+  return Frame{.version = version, .type = type, .fields = fields, .rest = in.rest()};
+}
+
+absl::Status WrongTypeError(Type want, const Frame& got) {
+  return absl::InvalidArgumentError(absl::StrCat("type of the encoded value: want ",
+                                                 static_cast<int>(want), ", got ",
+                                                 static_cast<int>(got.type)));
 }
 
 }  // namespace stored_values

@@ -1,9 +1,10 @@
-// The scheduler's types as bytes, for log entries and snapshots.
+// The scheduler's types as bytes, for requests, snapshots and your own records. To replicate a
+// scheduler's changes, use Scheduler::Recording instead.
 //
 //   std::string entry;
-//   absl::Status encoded = Encode(record, entry);  // on the leader; see Scheduler::GetRecord
+//   absl::Status encoded = Encode(record, entry);  // see Scheduler::GetRecord
 //   absl::string_view rest = entry;
-//   absl::Status decoded = Decode(rest, record);   // on every replica; see Scheduler::Restore
+//   absl::Status decoded = Decode(rest, record);   // see Scheduler::Restore
 //
 // This is a stored format, which later releases read. Each encoded value has its own version, type
 // and length, so values may follow each other or your own data. Equal values give equal bytes.

@@ -1,5 +1,7 @@
 #include "scheduler/core/scheduler.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -7,10 +9,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/no_destructor.h"
+#include "scheduler/core/change_journal.h"
+#include "scheduler/core/change_scope.h"
 #include "scheduler/core/scheduler_access.h"
 #include "scheduler/core/scheduler_parts.h"
 #include "scheduler/filter/filters.h"
-#include "scheduler/model/cpu_features.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/planners/batch.h"
 #include "scheduler/planners/explain.h"
@@ -90,6 +93,10 @@ std::string Describe(const Refusal& refusal, const Fleet& fleet) {
 
 Engine& SchedulerAccess::EngineOf(const Scheduler& scheduler) { return scheduler.parts_->engine; }
 
+internal::LocalState SchedulerAccess::LocalStateOf(const Scheduler& scheduler, const PlacedVm& vm) {
+  return scheduler.parts_->ReadLocalState({.slot = vm.slot});
+}
+
 Scheduler::Scheduler(uint64_t seed) : Scheduler({.seed = seed, .work_per_request = UINT64_MAX}) {}
 
 Scheduler::Scheduler(const SchedulerOptions& options)
@@ -101,6 +108,7 @@ Scheduler::Scheduler(const Scheduler& other)
 
 Scheduler& Scheduler::operator=(const Scheduler& other) {
   if (this == &other) return *this;
+  CHECK_EQ(parts_->changes.recordings, 0U) << "cannot assign a scheduler while a Recording is open";
   *parts_->ledger = *other.parts_->ledger;
   parts_ = std::make_unique<Parts>(parts_->ledger, *other.parts_);
   return *this;
@@ -112,71 +120,20 @@ const Fleet& Scheduler::fleet() const { return parts_->fleet(); }
 
 const TenantTable& Scheduler::tenants() const { return parts_->ledger->tenants(); }
 
-absl::StatusOr<NodeId> Scheduler::AddNode(const NodeSpec& node) {
-  return parts_->ledger->AddNode(node);
-}
-
-absl::Status Scheduler::UpdateNode(const NodeSpec& node) {
-  return parts_->ledger->UpdateNode(node);
-}
-
-absl::Status Scheduler::ReconfigureNode(const NodeSpec& node) {
-  return parts_->ledger->ReconfigureNode(node);
-}
-
-absl::Status Scheduler::RemoveNode(NodeId node) { return parts_->ledger->RemoveNode(node); }
-
-void Scheduler::SetCordoned(NodeId node, bool cordoned) {
-  if (fleet().Contains(node)) parts_->ledger->SetCordoned(node, cordoned);
-}
-
-absl::Status Scheduler::SetUnavailable(NodeId node, bool unavailable) {
-  if (absl::Status found = parts_->CheckExists(node); !found.ok()) return found;
-  parts_->ledger->SetUnavailable(node, unavailable);
-  return absl::OkStatus();
-}
-
-absl::Status Scheduler::SetCpuFeatures(NodeId node, absl::Span<const std::string> features) {
-  if (absl::Status found = parts_->CheckExists(node); !found.ok()) return found;
-  const absl::StatusOr<std::string> joined = JoinCpuFeatures(features);
-  if (joined.ok()) parts_->ledger->SetCpuFeatures(node, *joined);
-  return joined.status();
-}
-
-absl::Status Scheduler::SetPool(const PoolSpec& pool) { return parts_->ledger->SetPool(pool); }
-
-absl::Status Scheduler::RemovePool(absl::string_view name) {
-  return parts_->ledger->RemovePool(name);
-}
-
-absl::Status Scheduler::SetQuota(absl::string_view tenant, TenantQuota quota) {
-  return parts_->ledger->SetQuota(tenant, std::move(quota));
-}
-
-absl::Status Scheduler::DefineGroup(absl::string_view name, std::vector<GroupRule> rules) {
-  return parts_->ledger->DefineGroup(name, std::move(rules));
-}
-
-absl::Status Scheduler::SetGroupRules(absl::string_view name, std::vector<GroupRule> rules) {
-  return parts_->ledger->SetGroupRules(name, std::move(rules));
-}
-
-absl::Status Scheduler::RemoveGroup(absl::string_view name) {
-  return parts_->ledger->RemoveGroup(name);
-}
-
-std::vector<RuleViolation> Scheduler::FindViolations() const {
-  return scheduler::FindViolations(*parts_->ledger);
-}
-
-std::vector<GroupSpec> Scheduler::ListGroups() const {
-  const GroupTable& table = parts_->ledger->groups();
-  std::vector<GroupSpec> groups;
-  for (const GroupTable::GroupId id : table.List()) {
-    GroupSpec& group = groups.emplace_back(GroupSpec{.name = std::string(table.name(id))});
-    for (size_t i = 0; i < table.rule_count(id); ++i) group.rules.push_back(table.rule(id, i).rule);
-  }
-  return groups;
+absl::StatusOr<PlacedVm> Scheduler::Parts::PlaceOne(const VmRequest& request,
+                                                    const PlaceOptions& how) {
+  const ChangeScope change(*this);
+  Transaction transaction(engine.journal);
+  absl::StatusOr<Resolved> resolved = ResolveNew(transaction, request, how.id);
+  if (!resolved.ok()) return resolved.status();
+  resolved->vm.is_running = how.is_running;
+  resolved->vm.devices = how.devices;
+  resolved->vm.cells = how.cells;
+  const Decision decision = PlanPlacement(engine, transaction, resolved->vm);
+  absl::StatusOr<PlacedVm> vm =
+      Record(transaction, request, how.id, resolved->vm, resolved->shape, decision);
+  transaction.Commit();  // a refused request also counts towards the workload model
+  return vm;
 }
 
 absl::StatusOr<PlacedVm> Scheduler::Place(const PlaceRequest& request) {
@@ -218,7 +175,12 @@ absl::StatusOr<std::vector<absl::StatusOr<PlacedVm>>> Scheduler::PlaceMany(
   Parts::Placer batch(*parts_, requests);
   const BatchEnd end =
       PlanBatch(parts_->engine, {.vms = requests.size(), .at_least = at_least}, batch);
-  if (end == BatchEnd::kCommitted) return std::move(batch.results);
+  if (end == BatchEnd::kCommitted) {
+    for (const absl::StatusOr<PlacedVm>& vm : batch.results) {
+      if (vm.ok()) Parts::ChangeScope::RecordPlaced(*parts_, *vm);
+    }
+    return std::move(batch.results);
+  }
   if (end == BatchEnd::kDeferred) return BudgetExhaustedError();
   const absl::Status& first =
       std::ranges::find_if(batch.results, [](const auto& vm) { return !vm.ok(); })->status();
@@ -231,6 +193,7 @@ absl::StatusOr<std::vector<absl::StatusOr<PlacedVm>>> Scheduler::PlaceMany(
 absl::StatusOr<std::vector<absl::StatusOr<Holding>>> Scheduler::DryRun(
     absl::Span<const PlaceRequest> requests, size_t at_least) {
   const Transaction transaction(parts_->engine.journal);
+  const internal::ChangeJournal::Pause pause(parts_->changes);
   const auto vms = PlaceMany(requests, at_least);
   if (!vms.ok()) return vms.status();
   std::vector<absl::StatusOr<Holding>> holdings;
@@ -244,6 +207,7 @@ absl::Status Scheduler::TryRemove(const PlacedVm& vm) {
   if (Fleet::RowOf(vm.node()) < fleet().rows())
     parts_->engine.index.Prefetch(Fleet::RowOf(vm.node()));
   if (!parts_->IsLive(vm)) return Parts::StaleError(vm.slot);
+  const Parts::ChangeScope change(*parts_, {.slot = vm.slot});
   const PlacedVm& current = parts_->vms[vm.slot];
   const Claim claim = parts_->ClaimOf(current, current.shape);
   parts_->Forget(current);
@@ -254,6 +218,7 @@ absl::Status Scheduler::TryRemove(const PlacedVm& vm) {
 absl::Status Scheduler::Change(PlacedVm& vm, const VmSpec& to) {
   if (!parts_->IsLive(vm)) return Parts::StaleError(vm.slot);
   vm = parts_->vms[vm.slot];
+  const Parts::ChangeScope change(*parts_, {.slot = vm.slot});
   if (absl::Status found = fleet().CheckPoolsExist(to); !found.ok()) return found;
   const absl::StatusOr<ShapeId> shape = parts_->specs.Acquire(parts_->KeepingPool(vm, to));
   if (!shape.ok()) return shape.status();
@@ -275,6 +240,7 @@ absl::Status Scheduler::Update(PlacedVm& vm, const VmSpec& to,
                                absl::Span<const std::string> groups) {
   if (!parts_->IsLive(vm)) return Parts::StaleError(vm.slot);
   vm = parts_->vms[vm.slot];
+  const Parts::ChangeScope change(*parts_, {.slot = vm.slot});
   Transaction transaction(parts_->engine.journal);
   auto resolved = parts_->Resolve(transaction, {.vm = parts_->KeepingPool(vm, to),
                                                 .tenant = tenants().at(vm.tenant).name,
@@ -288,6 +254,15 @@ absl::Status Scheduler::Update(PlacedVm& vm, const VmSpec& to,
       parts_->Change(vm, resolved->shape, resolved->vm.claim, NewConstraints::kEnforce);
   transaction.Commit();
   return status;
+}
+
+std::vector<PlacedVm> Scheduler::ListVms() const {
+  std::vector<PlacedVm> vms;
+  vms.reserve(parts_->slots.size());
+  for (const PlacedVm& vm : parts_->vms) {
+    if (parts_->slots.Contains(vm.slot)) vms.push_back(vm);
+  }
+  return vms;
 }
 
 std::vector<PlacedVm> Scheduler::VmsOn(NodeId node) const {

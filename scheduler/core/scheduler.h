@@ -9,13 +9,11 @@
 //
 // Replicate decisions, not requests. Decisions also depend on learnt state (the request mix, load
 // histories, a cursor and a random generator) that cannot be saved, so replicas that each call
-// Place diverge after a restart. Place on the leader, send the result of GetRecord, and call
-// Restore on every replica, as examples/cluster_daemon does. codec.h encodes records and specs, and
-// Save and Load make snapshots.
+// Place diverge after a restart. Make changes on the leader within a Scheduler::Recording, and call
+// ApplyChanges on every replica, as examples/cluster_daemon does. Save and Load make snapshots.
 #ifndef BLIXARD_SCHEDULER_CORE_SCHEDULER_H_
 #define BLIXARD_SCHEDULER_CORE_SCHEDULER_H_
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -43,6 +41,7 @@
 #include "scheduler/state/fleet.h"
 #include "scheduler/state/groups.h"
 #include "scheduler/state/ledger.h"
+#include "scheduler/state/placed_vm.h"
 #include "scheduler/state/rule_violations.h"
 #include "scheduler/state/spec_table.h"
 #include "scheduler/state/tenants.h"
@@ -93,27 +92,11 @@ struct PlaceConfigOptions {
   uint32_t now_s = 0;  // on the clock of PlaceRequest::until; VmConfig::lifetime_s counts from it
 };
 
-// The handle of a placed VM, 64 bytes. It names the VM until that is removed, and is stale from
-// then on. The other fields are a snapshot: the scheduler goes by its own record. Do not store
-// handles, moves or NodeIds, which are positions in one Scheduler: store `id` and node names.
-struct PlacedVm {
-  Holding holding{};
-  ShapeId shape{};
-  TenantTable::TenantId tenant{};
-  uint32_t until = 0;
-  uint32_t group_count = 0;
-  std::array<GroupTable::GroupId, kMaxGroupsOfAVm + 1> groups{};
-  uint32_t slot = 0;        // unique among the placed VMs; reused
-  uint64_t generation = 0;  // never reused; in no order
-  uint64_t id = 0;          // PlaceRequest::id
-
-  NodeId node() const { return holding.node; }
-};
-
 // "0 of 2 nodes fit: insufficient vCPU (2); closest to fitting: rack1-a"
 std::string Describe(const Refusal& refusal, const Fleet& fleet);
 absl::string_view MisfitName(Misfit misfit);
 
+// A PlacedVm (placed_vm.h) is a VM's handle, and its `holding` says where the VM is.
 // Every method that takes a stale handle or move changes nothing, and returns kNotFound if it
 // returns a status. Not thread-safe.
 class Scheduler {
@@ -127,11 +110,12 @@ class Scheduler {
   Scheduler(const Scheduler& other);
   Scheduler& operator=(const Scheduler& other);
 
-  // As Fleet's. An update replaces the whole spec, so it lifts a cordon unless `cordoned` is set.
+  // As Fleet's. An update replaces the whole spec, but keeps the cordon unless `cordoned` is set.
   absl::StatusOr<NodeId> AddNode(const NodeSpec& node);
   absl::Status UpdateNode(const NodeSpec& node);
   absl::Status ReconfigureNode(const NodeSpec& node);
   absl::Status RemoveNode(NodeId node);
+  std::vector<NodeId> ListNodes() const;  // sorted by name; fleet() describes them
   // Does nothing if the node does not exist.
   void SetCordoned(NodeId node, bool cordoned);
   // Marks a dead node, which gets no VMs. The mark survives updates, and unlike a cordon it does
@@ -139,7 +123,7 @@ class Scheduler {
   absl::Status SetUnavailable(NodeId node, bool unavailable);
 
   // What the host's CPU offers, e.g. {"avx2", "aes"}. None means unknown, which restricts nothing.
-  // kNotFound; kInvalidArgument.
+  // Its VMs keep theirs; see VmOptions. kNotFound; kInvalidArgument.
   absl::Status SetCpuFeatures(NodeId node, absl::Span<const std::string> features);
 
   // As Fleet's. fleet().pools() shows their use.
@@ -157,6 +141,8 @@ class Scheduler {
   std::vector<GroupSpec> ListGroups() const;  // sorted by name
   std::vector<RuleViolation> FindViolations() const;
   absl::Status RemoveGroup(absl::string_view name);
+  // A default TenantQuota limits nothing. Assign the fields of its `amounts` one by one: a new
+  // TenantAmounts has 0 for each field that you omit.
   absl::Status SetQuota(absl::string_view tenant, TenantQuota quota);
 
   // kAlreadyExists (the ID); kFailedPrecondition (a plug-in failed);
@@ -190,6 +176,7 @@ class Scheduler {
   // and the constraints that it gains.
   absl::Status Update(PlacedVm& vm, const VmSpec& to, absl::Span<const std::string> groups);
 
+  std::vector<PlacedVm> ListVms() const;  // by slot
   // The VMs on the node. Does not scan the others.
   std::vector<PlacedVm> VmsOn(NodeId node) const;
   // The current handle of a VM, by its PlaceRequest::id, or by the slot that a plan names. O(1).
@@ -219,8 +206,8 @@ class Scheduler {
   // How many more such VMs would find a place, up to `at_most`.
   absl::StatusOr<size_t> CountThatFit(const PlaceRequest& request, size_t at_most);
 
-  // Operations. Plans identify a VM by its PlacedVm::slot, which is reused after Remove.
-  // A move also has the VM's generation.
+  // Operations. Plans identify a VM by its PlacedVm::slot, which is reused after Remove, and have
+  // its handle beside it.
   struct VmOptions {
     int32_t priority = 0;
     bool is_preemptible = false;
@@ -229,6 +216,9 @@ class Scheduler {
     bool is_stopped = false;                                 // it moves without a live migration
     bool can_migrate_live = true;
     // Those that the running guest was started with. It migrates only to nodes that have them all.
+    // A VM takes its node's when it is placed or adopted, when a move restarts it, and when
+    // SetOptions clears `is_stopped`. Otherwise SetOptions without features keeps them. To run
+    // a baseline CPU model, state its features after each start.
     std::vector<std::string> cpu_features{};
     // Lets PlanMigration and BeginMoves move a VM with local disks. Confirming the move clears it.
     bool disks_moved = false;
@@ -245,13 +235,15 @@ class Scheduler {
     uint16_t target_devices = 0;
     uint8_t target_cells = 0;
     VmOptions options{};
+    bool restarts = false;  // as in Move; ignored without a target
 
     friend bool operator==(const VmRecord&, const VmRecord&) = default;
   };
   // Overwrites `record` and reuses its memory, so it does not allocate for a VM like the last one.
   absl::Status GetRecord(const PlacedVm& vm, VmRecord& record) const;
-  // Books exactly the record: no rule, quota, capacity or default pool applies, and no cell or GPU
-  // is chosen. In steady state, it does not allocate. Add the nodes, pools and groups first.
+  // Books exactly the record: no rule, quota, capacity or default pool applies, and no cell, GPU or
+  // CPU feature is chosen. In steady state, it does not allocate. Add the nodes, pools and groups
+  // first.
   // kNotFound: one of those; kAlreadyExists: the ID; kFailedPrecondition: a node lacks the cells,
   // GPUs or extended resources; kInvalidArgument.
   absl::StatusOr<PlacedVm> Restore(const VmRecord& record);
@@ -268,8 +260,55 @@ class Scheduler {
   // nothing beyond the save, so your own data may follow. An error changes nothing.
   // kUnimplemented: a newer release wrote the save.
   // kDataLoss: the input is truncated, damaged or not a save.
+  // kFailedPrecondition: a Recording is open.
   // Any error of `read`.
   absl::Status Load(absl::FunctionRef<absl::StatusOr<size_t>(absl::Span<char> into)> read);
+
+  // Gets each change of a VM, in their order, once all have taken effect. `before` is null for a
+  // new VM, and `after` for a removed one. It must not change the scheduler.
+  using OnVm = absl::FunctionRef<void(const VmRecord* before, const VmRecord* after)>;
+
+  // Records every change of what Save writes, by any method but Load and assignment:
+  //
+  //   Scheduler::Recording recording(leader);
+  //   absl::Status status = leader.Place(request).status();  // any calls
+  //   status.Update(recording.Encode(entry));                // for ApplyChanges on the replicas
+  //   if (status.ok()) recording.Commit();
+  //
+  // Its destructor rolls back what was not committed. Earlier handles, plans, NodeIds and load
+  // histories survive that, and what the scheduler has learnt stays. Recordings nest: only the
+  // innermost may commit, and an outer one can still roll that back. Assigning to the scheduler
+  // while one is open is a fatal error.
+  //
+  // In steady state, a recorded placement does not allocate. The first Recording or ApplyChanges
+  // after Load, or after a change without a Recording, costs O(nodes + VMs).
+  class Recording {
+   public:
+    explicit Recording(Scheduler& scheduler);  // which must outlive it
+    Recording(const Recording&) = delete;
+    Recording& operator=(const Recording&) = delete;
+    ~Recording();
+
+    // Appends the changes since the start or the last Commit. The bytes have a version, a length
+    // and a checksum, and later releases read them. kOutOfRange above 4 GiB.
+    absl::Status Encode(std::string& out) const;
+    // Keeps those changes, and goes on recording.
+    void Commit(std::optional<OnVm> on_vm = std::nullopt);
+
+   private:
+    Scheduler& scheduler_;
+    uint64_t digest_;     // of the state that a rollback restores
+    size_t first_entry_;  // in the journal
+    const size_t depth_;
+  };
+  // Books the changes at the front of `in`, and removes their bytes from it. It chooses nothing,
+  // and a changed VM keeps its handle and load history. In steady state, a placement does not
+  // allocate. An error changes nothing.
+  // kFailedPrecondition: Save would not write what it wrote where the changes began.
+  // kUnimplemented: a newer release wrote the bytes.
+  // kInvalidArgument: they hold a value of another type.
+  // kDataLoss: they are truncated or damaged.
+  absl::Status ApplyChanges(absl::string_view& in, std::optional<OnVm> on_vm = std::nullopt);
 
   // Adds to the VM's history, for RebalanceGoal::kLoad and SetPlacementLoad. kInvalidArgument: the
   // sample is implausible.
@@ -305,9 +344,10 @@ class Scheduler {
   // releases both. Older handles stay usable, but show the old node.
   absl::StatusOr<PlacedVm> ConfirmMove(const Move& move);
   absl::Status AbortMove(const Move& move);
-  // The VM's move in flight, for those two, e.g. after Restore or Load. Only its two ends are
-  // booked, so `restarts`, `reason` and `with_previous` have their defaults.
+  // The VM's move in flight, for those two, e.g. on a new leader. `reason` and `with_previous` are
+  // not booked, so they have their defaults.
   std::optional<Move> FindMove(const PlacedVm& vm) const;
+  std::vector<Move> ListMoves() const;  // all such moves, by slot
 
   // Places all of `gang` or none, and removes preemptible VMs of lower priority if necessary.
   // `allowances` limits the victims of the named groups. Errors: as PlaceMany.

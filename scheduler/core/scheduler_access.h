@@ -11,9 +11,14 @@
 
 namespace blixard::scheduler {
 
+namespace internal {
+struct LocalState;  // change_journal.h
+}  // namespace internal
+
 struct SchedulerAccess {
   // Valid until the scheduler is loaded or assigned.
   static Engine& EngineOf(const Scheduler& scheduler);
+  static internal::LocalState LocalStateOf(const Scheduler& scheduler, const PlacedVm& vm);
 };
 
 inline Ledger& LedgerOf(const Scheduler& scheduler) {

@@ -14,12 +14,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "scheduler/core/change_scope.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/core/scheduler_parts.h"
-#include "scheduler/model/cpu_features.h"
 #include "scheduler/operations/preemption.h"
 #include "scheduler/operations/relocation.h"
 #include "scheduler/operations/trial.h"
+#include "scheduler/state/pooled_name.h"
 
 namespace blixard::scheduler {
 absl::Status Scheduler::Parts::BlockedError(const BlockedVm& blocked,
@@ -51,7 +52,7 @@ ResidentVm Scheduler::Parts::Resident(uint32_t slot) const {
                          .eviction = own.eviction,
                          .can_migrate_live = own.can_migrate_live,
                          .can_stop = !state.is_moving()};
-  if (!own.is_stopped) resident.claim.cpu_features = state.cpu_features.view();
+  if (!own.is_stopped) resident.claim.cpu_features = cpu_features.Find(slot);
   return resident;
 }
 
@@ -80,8 +81,13 @@ ResidentVm Scheduler::Parts::Resident(Transaction& transaction, uint32_t slot,
 void Scheduler::Parts::Stamp(std::vector<Move>& moves, PlacementReason reason) const {
   for (Move& move : moves) {
     move.generation = vms[move.vm].generation;
+    move.handle = vms[move.vm];
     move.reason = reason;
   }
+}
+
+void Scheduler::Parts::Stamp(std::vector<BlockedVm>& blocked) const {
+  for (BlockedVm& each : blocked) each.handle = vms[each.vm];
 }
 
 UnusedMemory::Guest Scheduler::Parts::GuestOf(uint32_t slot) const {
@@ -123,9 +129,11 @@ absl::Status Scheduler::Parts::CheckMoving(const Move& move) const {
       absl::StrCat("this move of the VM in slot ", move.vm, " is not in progress"));
 }
 
-void Scheduler::Parts::BookTarget(uint32_t slot, const Holding& target) {
+void Scheduler::Parts::BookTarget(uint32_t slot, const Holding& target, bool restarts) {
   engine.ledger.Restore(WithoutQuota(Resident(slot).claim), target);
-  mobility[slot].target = target;
+  Mobility& state = mobility[slot];
+  state.target = target;
+  state.restarts = restarts;
   by_target.Insert(target.node, slot);
   Reindex(slot);
 }
@@ -136,28 +144,31 @@ void Scheduler::Parts::ReleaseTarget(uint32_t slot) {
   engine.ledger.Leave(WithoutQuota(Resident(slot).claim), state.target);
   by_target.Erase(state.target.node, slot);
   state.target = {};
+  state.restarts = false;
+}
+
+absl::Status Scheduler::Parts::PutOptions(uint32_t slot, const VmOptions& to) {
+  if (to.eviction > EvictionStrategy::kStop)
+    return absl::InvalidArgumentError("eviction: unknown strategy");
+  CopyWithoutFeatures(to, mobility[slot].options);
+  return absl::OkStatus();
 }
 
 absl::Status Scheduler::SetOptions(const PlacedVm& vm, const VmOptions& options) {
   if (absl::Status found = parts_->CheckLive(vm); !found.ok()) return found;
-  if (options.eviction > EvictionStrategy::kStop)
-    return absl::InvalidArgumentError("eviction: unknown strategy");
-  std::string& features = parts_->joined_features;
-  if (absl::Status valid = JoinCpuFeaturesInto(options.cpu_features, features); !valid.ok())
-    return valid;
-  Parts::Mobility& state = parts_->mobility[vm.slot];
-  Parts::CopyWithoutFeatures(options, state.options);
-  state.cpu_features = features.empty() ? PooledName() : PooledName(features);
-  parts_->Reindex(vm.slot);
-  return absl::OkStatus();
-}
-
-absl::Status Scheduler::SetFailoverReserve(uint32_t percent) {
-  if (percent > Fleet::kMaxFailoverReservePercent) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("percent: want 0 to ", Fleet::kMaxFailoverReservePercent, ", got ", percent));
+  const absl::StatusOr<PooledName> stated =
+      parts_->InternCpuFeatures(options.cpu_features, parts_->vms[vm.slot].node());
+  if (!stated.ok()) return stated.status();
+  const bool starts = !options.is_stopped && parts_->HasMobility(vm.slot) &&
+                      parts_->mobility[vm.slot].options.is_stopped;
+  const Parts::ChangeScope change(*parts_, {.slot = vm.slot});
+  if (absl::Status valid = parts_->PutOptions(vm.slot, options); !valid.ok()) return valid;
+  if (!options.cpu_features.empty()) {
+    parts_->cpu_features.Set(vm.slot, *stated);
+  } else if (starts) {
+    parts_->TakeCpuFeaturesOfNode(vm.slot);
   }
-  parts_->ledger->SetFailoverReserve(percent);
+  parts_->Reindex(vm.slot);
   return absl::OkStatus();
 }
 
@@ -199,8 +210,9 @@ absl::StatusOr<std::vector<Move>> Scheduler::BeginMoves(absl::Span<const Move> s
       is_recovery ? CheckRecovery(parts_->engine, unit) : PlanRelocation(parts_->engine, unit);
   if (checked.blocked) return parts_->BlockedError(*checked.blocked, plugins);
   if (!step.empty()) parts_->Stamp(checked.moves, step[0].reason);
-  for (size_t i = 0; i < unit.size(); ++i) {
-    parts_->BookTarget(static_cast<uint32_t>(unit[i].vm.id), checked.moves[i].to);
+  for (const Move& move : checked.moves) {
+    const Parts::ChangeScope change(*parts_, {.slot = move.handle.slot});
+    parts_->BookTarget(move.handle.slot, move.to, move.restarts);
   }
   return std::move(checked.moves);
 }
@@ -208,6 +220,7 @@ absl::StatusOr<std::vector<Move>> Scheduler::BeginMoves(absl::Span<const Move> s
 absl::StatusOr<PlacedVm> Scheduler::ConfirmMove(const Move& move) {
   if (absl::Status moving = parts_->CheckMoving(move); !moving.ok()) return moving;
   PlacedVm& vm = parts_->vms[move.vm];
+  const Parts::ChangeScope change(*parts_, {.slot = vm.slot});
   parts_->engine.unused_memory.Invalidate(vm.node());
   parts_->by_node.Erase(vm.node(), vm.slot);
   parts_->by_node.Insert(move.to.node, vm.slot);
@@ -218,8 +231,8 @@ absl::StatusOr<PlacedVm> Scheduler::ConfirmMove(const Move& move) {
   state.previous_node = vm.node();
   state.moved_in = parts_->latest_interval;
   state.options.disks_moved = false;
-  if (move.restarts) state.cpu_features = {};
   std::swap(vm.holding, state.target);
+  if (state.restarts || move.restarts) parts_->TakeCpuFeaturesOfNode(vm.slot);
   parts_->ReleaseTarget(vm.slot);
   parts_->Reindex(vm.slot);
   return vm;
@@ -227,8 +240,10 @@ absl::StatusOr<PlacedVm> Scheduler::ConfirmMove(const Move& move) {
 
 absl::Status Scheduler::AbortMove(const Move& move) {
   if (absl::Status moving = parts_->CheckMoving(move); !moving.ok()) return moving;
-  parts_->ReleaseTarget(static_cast<uint32_t>(move.vm));
-  parts_->Reindex(static_cast<uint32_t>(move.vm));
+  const auto slot = static_cast<uint32_t>(move.vm);
+  const Parts::ChangeScope change(*parts_, {.slot = slot});
+  parts_->ReleaseTarget(slot);
+  parts_->Reindex(slot);
   return absl::OkStatus();
 }
 
@@ -240,7 +255,18 @@ std::optional<Move> Scheduler::FindMove(const PlacedVm& vm) const {
   return Move{.vm = own.slot,
               .from = own.holding,
               .to = found->second.target,
-              .generation = own.generation};
+              .generation = own.generation,
+              .restarts = found->second.restarts,
+              .handle = own};
+}
+
+std::vector<Move> Scheduler::ListMoves() const {
+  std::vector<Move> moves;
+  for (const auto& [slot, state] : parts_->mobility) {
+    if (state.is_moving()) moves.push_back(FindMove(parts_->vms[slot]).value());
+  }
+  std::ranges::sort(moves, {}, &Move::vm);
+  return moves;
 }
 
 absl::StatusOr<Preemption> Scheduler::Parts::MakeRoom(
@@ -309,8 +335,10 @@ absl::StatusOr<Scheduler::Preempted> Scheduler::Preempt(
     parts_->mobility[result.placed.back().slot].options.priority = priority;
   }
   for (const uint64_t slot : plan->victims) {
+    const Parts::ChangeScope change(*parts_, {.slot = static_cast<uint32_t>(slot)});
     parts_->Forget(result.victims.emplace_back(parts_->vms[slot]));
   }
+  for (const PlacedVm& vm : result.placed) Parts::ChangeScope::RecordPlaced(*parts_, vm);
   transaction.Commit();
   return result;
 }

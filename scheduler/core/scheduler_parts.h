@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "absl/strings/string_view.h"
 #include "memory_optimization/flat_map.h"
 #include "memory_optimization/split_mix.h"
+#include "scheduler/core/change_journal.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/core/vm_metadata.h"
 #include "scheduler/model/policies.h"
@@ -43,8 +45,8 @@ struct VmRecords {
   // Kept only for VMs that have options or have begun a move.
   struct Mobility {
     Scheduler::VmOptions options{};  // without CPU features
-    PooledName cpu_features{};
     Holding target{};
+    bool restarts = false;  // of the move to `target`
     NodeId previous_node = kNoNode;
     std::optional<uint32_t> moved_in{};  // the load interval of its last move
 
@@ -58,17 +60,21 @@ struct VmRecords {
   VmsByNode by_node;
   VmsByNode by_target;  // the moving VMs
   VmMetadata metadata;
+  VmCpuFeatures cpu_features;
   memory::FlatMap<uint64_t, uint32_t> slot_by_id;
   memory::FlatMap<uint32_t, Mobility> mobility;  // by slot
   std::map<uint32_t, LoadHistory> loads;         // by slot
   uint32_t latest_interval = 0;                  // of all of them
   PreemptibleIndex preemptible;
+  std::optional<uint64_t> digest;  // see Parts::ComputeDigest
 };
 
 }  // namespace internal
 
 // Translates between the caller's names and handles and the planners' claims.
 struct Scheduler::Parts : internal::VmRecords {
+  class ChangeApplier;
+  class ChangeScope;
   class Placer;
   using Verdict = Decision::Verdict;
 
@@ -196,9 +202,11 @@ struct Scheduler::Parts : internal::VmRecords {
         "\": ", Explain(ExplainCheck(engine, 0, vm.claim, {vm.node, decision.misfit}))));
   }
 
-  // Returns the handle of a placed VM, or why it was not placed.
+  // Returns the handle of a placed VM, or why it was not placed. With `local`, the VM gets that
+  // slot and generation.
   absl::StatusOr<PlacedVm> Record(Transaction& transaction, const VmRequest& request, uint64_t id,
-                                  const VmToPlace& vm, ShapeId shape, const Decision& decision) {
+                                  const VmToPlace& vm, ShapeId shape, const Decision& decision,
+                                  const internal::LocalState* local = nullptr) {
     if (!decision.is_placed()) return ToStatus(vm, decision);
     specs.AddReferences(shape, 1);
     if (const absl::string_view pool =
@@ -206,7 +214,8 @@ struct Scheduler::Parts : internal::VmRecords {
         !pool.empty()) {
       specs.Release(std::exchange(shape, *specs.Acquire(InPool(request.vm, pool))));
     }
-    const uint32_t slot = slots.TakeLowest();
+    const uint32_t slot = local == nullptr ? slots.LowestFree() : local->slot;
+    slots.Take(slot);
     if (slot >= vms.size()) vms.emplace_back();
     vms[slot] = {.holding = decision.holding,
                  .shape = shape,
@@ -217,11 +226,18 @@ struct Scheduler::Parts : internal::VmRecords {
                  .slot = slot,
                  .generation = NextGeneration(id, decision.holding.node, request.vm.resources),
                  .id = id};
+    if (local != nullptr) vms[slot].generation = local->generation;
     if (id != 0) slot_by_id[id] = slot;
+    if (fleet().has_had_cpu_features()) TakeCpuFeaturesOfNode(slot);
     metadata.Insert(slot, request.name, request.labels);
     by_node.Insert(decision.holding.node, slot);
     transaction.OnRollback([this, slot] { Forget(vms[slot]); });
     return vms[slot];
+  }
+
+  // For a guest that starts on its node.
+  void TakeCpuFeaturesOfNode(uint32_t slot) {
+    cpu_features.Set(slot, fleet().shared_cpu_features(Fleet::RowOf(vms[slot].node())));
   }
 
   // Slots and the counter start again in a rebuilt scheduler. Mixing in what identifies the VM
@@ -267,6 +283,7 @@ struct Scheduler::Parts : internal::VmRecords {
     }
     if (vm.id != 0) slot_by_id.erase(vm.id);
     metadata.Erase(vm.slot);
+    cpu_features.Erase(vm.slot);
     loads.erase(vm.slot);
     slots.Release(vm.slot);
     by_node.Erase(vm.node(), vm.slot);
@@ -288,19 +305,7 @@ struct Scheduler::Parts : internal::VmRecords {
     uint16_t devices = 0;
     uint8_t cells = 0;
   };
-  absl::StatusOr<PlacedVm> PlaceOne(const VmRequest& request, const PlaceOptions& how) {
-    Transaction transaction(engine.journal);
-    absl::StatusOr<Resolved> resolved = ResolveNew(transaction, request, how.id);
-    if (!resolved.ok()) return resolved.status();
-    resolved->vm.is_running = how.is_running;
-    resolved->vm.devices = how.devices;
-    resolved->vm.cells = how.cells;
-    const Decision decision = PlanPlacement(engine, transaction, resolved->vm);
-    absl::StatusOr<PlacedVm> vm =
-        Record(transaction, request, how.id, resolved->vm, resolved->shape, decision);
-    transaction.Commit();  // a refused request also counts towards the workload model
-    return vm;
-  }
+  absl::StatusOr<PlacedVm> PlaceOne(const VmRequest& request, const PlaceOptions& how);
 
   // Takes over one reference to `shape`, the spec of `after`.
   absl::Status Change(PlacedVm& vm, ShapeId shape, const Claim& after, NewConstraints constraints) {
@@ -327,7 +332,7 @@ struct Scheduler::Parts : internal::VmRecords {
     return absl::OkStatus();
   }
 
-  // Plain assignment would allocate for the CPU features, which Mobility keeps interned.
+  // Plain assignment would allocate for the CPU features, which are kept apart.
   static void CopyWithoutFeatures(const VmOptions& from, VmOptions& to) {
     const auto& [priority, is_preemptible, is_pinned, eviction, is_stopped, can_migrate_live,
                  features, disks_moved] = from;
@@ -356,6 +361,25 @@ struct Scheduler::Parts : internal::VmRecords {
     return absl::NotFoundError(absl::StrCat("the VM that was in slot ", slot, " has been removed"));
   }
 
+  GroupSpec DescribeGroup(GroupTable::GroupId id) const;  // defined in scheduler_fleet.cc
+
+  // Defined in scheduler_records.cc.
+  void ReadRecord(uint32_t slot, VmRecord& record) const;  // leaves its CPU features as they are
+  // Validates the names. It is fastest if they are those of `node`, which may be kNoNode.
+  absl::StatusOr<PooledName> InternCpuFeatures(absl::Span<const std::string> names, NodeId node);
+  // As Restore, with `features` instead of the record's. `local` is as for Record.
+  absl::StatusOr<PlacedVm> Book(const VmRecord& record, const PooledName& features,
+                                const internal::LocalState* local);
+
+  // Defined in change_scope.cc.
+  // Appends the value of the object's image, and returns its CPU features.
+  PooledName AppendImage(const internal::ObjectKey& key, std::string& out);
+  uint64_t ComputeHash(const internal::ObjectKey& key);
+  // The sum of all objects' hashes. Recorded changes keep it up to date. After any other change,
+  // this costs O(nodes + VMs).
+  uint64_t ComputeDigest();
+  internal::LocalState ReadLocalState(const internal::ObjectKey& key) const;
+
   // Defined in scheduler_plans.cc. Both lists are in the order of the slots.
   std::vector<ResidentVm> Residents(Transaction& transaction, PlacementReason reason) const;
   // The VMs in the slots of `closure`, and those that required affinity ties to them.
@@ -366,14 +390,17 @@ struct Scheduler::Parts : internal::VmRecords {
   ResidentVm Resident(uint32_t slot) const;
   // With what plug-ins need, which is valid within `transaction`.
   ResidentVm Resident(Transaction& transaction, uint32_t slot, PlacementReason reason) const;
+  // These give a plan the handles of its VMs.
   void Stamp(std::vector<Move>& moves, PlacementReason reason) const;
+  void Stamp(std::vector<BlockedVm>& blocked) const;
+  absl::Status PutOptions(uint32_t slot, const VmOptions& to);  // without the CPU features
   absl::Status BlockedError(const BlockedVm& blocked, const PluginWatch& plugins) const;
   UnusedMemory::Guest GuestOf(uint32_t slot) const;
   void TrackUnusedMemory();
   void Reindex(uint32_t slot);
   absl::Status CheckLive(const Move& move) const;
   absl::Status CheckMoving(const Move& move) const;
-  void BookTarget(uint32_t slot, const Holding& target);
+  void BookTarget(uint32_t slot, const Holding& target, bool restarts);
   void ReleaseTarget(uint32_t slot);
   // Releases the victims and books the gang within `transaction`, and fills in `preemptors`.
   absl::StatusOr<Preemption> MakeRoom(Transaction& transaction, absl::Span<const PlaceRequest> gang,
@@ -384,7 +411,8 @@ struct Scheduler::Parts : internal::VmRecords {
   mutable std::atomic<uint64_t> copies{0};
   VmConfig in_pool;             // the buffer of InPool
   VmConfig sized;               // the buffer of SpecOf
-  std::string joined_features;  // the buffer of SetOptions
+  std::string joined_features;  // the buffer of InternCpuFeatures
+  internal::ChangeJournal changes;
   const SchedulerOptions options;
   // Load and assignment pass it on to the next Parts, so that fleet() keeps its address.
   const std::shared_ptr<Ledger> ledger;

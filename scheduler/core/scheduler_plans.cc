@@ -107,6 +107,8 @@ absl::StatusOr<DrainPlan> Scheduler::PlanDrain(NodeId node, EvictionStrategy fal
   for (const uint32_t slot : parts_->by_target.List(node))
     plan.blocked.push_back({.vm = slot, .message = "it is moving to this node"});
   parts_->Stamp(plan.moves, PlacementReason::kDrain);
+  parts_->Stamp(plan.blocked);
+  for (const uint64_t slot : plan.stops) plan.stop_handles.push_back(parts_->vms[slot]);
   return plan;
 }
 
@@ -131,7 +133,10 @@ std::vector<DomainLoss> Scheduler::PlanFailover(absl::string_view label) {
   Journal journal(*parts_->ledger);
   Transaction scope(journal);
   const std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kRecovery);
-  return *scheduler::PlanFailover(parts_->engine, vms, label, kNotCancelled);
+  std::vector<DomainLoss> losses =
+      *scheduler::PlanFailover(parts_->engine, vms, label, kNotCancelled);
+  for (DomainLoss& loss : losses) parts_->Stamp(loss.left_over);
+  return losses;
 }
 
 absl::StatusOr<RecoveryPlan> Scheduler::PlanRecovery(absl::Span<const NodeId> nodes) {
@@ -150,6 +155,7 @@ absl::StatusOr<RecoveryPlan> Scheduler::PlanRecovery(absl::Span<const NodeId> no
   RecoveryPlan plan = scheduler::PlanRecovery(parts_->engine, nodes, vms);
   if (plugins.has_failed()) return plugins.status();
   parts_->Stamp(plan.moves, PlacementReason::kRecovery);
+  parts_->Stamp(plan.left_over);
   for (const uint32_t slot : moving) plan.interrupted.push_back(*FindMove(parts_->vms[slot]));
   return plan;
 }

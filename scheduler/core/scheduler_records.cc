@@ -1,5 +1,6 @@
 // The methods of Scheduler that read and restore what is booked for one VM.
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -7,23 +8,17 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "scheduler/core/change_journal.h"
+#include "scheduler/core/change_scope.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/core/scheduler_parts.h"
+#include "scheduler/model/cpu_features.h"
+#include "scheduler/state/pooled_name.h"
 
 namespace blixard::scheduler {
 namespace {
-
-// Keeps the memory of the strings that `names` has already.
-void AssignNames(std::vector<std::string>& names, const auto& from) {
-  size_t count = 0;
-  for (const absl::string_view name : from) {
-    if (count == names.size()) names.emplace_back();
-    names[count++].assign(name.data(), name.size());
-  }
-  names.resize(count);
-}
 
 absl::Status CheckRestorable(const Fleet& fleet, const Demand& demand, const Holding& holding,
                              absl::string_view node) {
@@ -41,13 +36,28 @@ absl::Status CheckRestorable(const Fleet& fleet, const Demand& demand, const Hol
 
 absl::Status Scheduler::GetRecord(const PlacedVm& vm, VmRecord& record) const {
   if (absl::Status found = parts_->CheckLive(vm); !found.ok()) return found;
+  parts_->ReadRecord(vm.slot, record);
+  SplitCpuFeaturesInto(parts_->cpu_features.Find(vm.slot), record.options.cpu_features);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<PlacedVm> Scheduler::Restore(const VmRecord& record) {
+  const std::vector<std::string>& names = record.options.cpu_features;
+  const absl::StatusOr<PooledName> features =
+      parts_->InternCpuFeatures(names, names.empty() ? kNoNode : fleet().Find(record.request.node));
+  if (!features.ok()) return features.status();
+  const Parts::ChangeScope change(*parts_);
+  return parts_->Book(record, *features, nullptr);
+}
+
+void Scheduler::Parts::ReadRecord(uint32_t slot, VmRecord& record) const {
   const auto assign = [](std::string& to, absl::string_view text) {
     to.assign(text.data(), text.size());
   };
-  const PlacedVm& own = parts_->vms[vm.slot];
+  const PlacedVm& own = vms[slot];
   PlaceRequest& request = record.request;
-  request.vm = parts_->specs.at(own.shape);
-  assign(request.tenant, tenants().at(own.tenant).name);
+  request.vm = specs.at(own.shape);
+  assign(request.tenant, ledger->tenants().at(own.tenant).name);
   assign(request.node, fleet().name(own.node()));
   request.until = own.until;
   request.devices = own.holding.devices;
@@ -56,36 +66,44 @@ absl::Status Scheduler::GetRecord(const PlacedVm& vm, VmRecord& record) const {
 
   absl::InlinedVector<absl::string_view, kMaxGroupsOfAVm> groups;
   for (size_t i = 0; i < own.group_count; ++i) {
-    const absl::string_view name = parts_->ledger->groups().name(own.groups[i]);
-    if (!Parts::IsPolicyGroup(name)) groups.push_back(name);  // the policy implies the other
+    const absl::string_view name = ledger->groups().name(own.groups[i]);
+    if (!IsPolicyGroup(name)) groups.push_back(name);  // the policy implies the other
   }
-  AssignNames(request.groups, groups);
+  request.groups.resize(groups.size());
+  for (size_t i = 0; i < groups.size(); ++i) assign(request.groups[i], groups[i]);
 
-  const internal::VmMetadata::View metadata = parts_->metadata.Find(own.slot);
-  assign(request.name, metadata.name);
-  request.labels.resize(metadata.labels.size());
-  for (size_t i = 0; i < metadata.labels.size(); ++i) {
-    assign(request.labels[i].key, metadata.labels[i].key);
-    assign(request.labels[i].value, metadata.labels[i].value);
+  const internal::VmMetadata::View view = metadata.Find(own.slot);
+  assign(request.name, view.name);
+  request.labels.resize(view.labels.size());
+  for (size_t i = 0; i < view.labels.size(); ++i) {
+    assign(request.labels[i].key, view.labels[i].key);
+    assign(request.labels[i].value, view.labels[i].value);
   }
 
-  const Parts::Mobility none;
-  const auto found = parts_->mobility.find(own.slot);
-  const Parts::Mobility& state = found == parts_->mobility.end() ? none : found->second;
+  const Mobility none;
+  const auto found = mobility.find(own.slot);
+  const Mobility& state = found == mobility.end() ? none : found->second;
   assign(record.target_node, state.is_moving() ? fleet().name(state.target.node) : "");
   record.target_devices = state.target.devices;
   record.target_cells = state.target.cells;
-  Parts::CopyWithoutFeatures(state.options, record.options);
-  AssignNames(record.options.cpu_features,
-              absl::StrSplit(state.cpu_features.view(), ',', absl::SkipEmpty()));
-  return absl::OkStatus();
+  CopyWithoutFeatures(state.options, record.options);
+  record.restarts = state.restarts;
 }
 
-absl::StatusOr<PlacedVm> Scheduler::Restore(const VmRecord& record) {
+absl::StatusOr<PooledName> Scheduler::Parts::InternCpuFeatures(absl::Span<const std::string> names,
+                                                               NodeId node) {
+  if (names.empty()) return PooledName();
+  if (node != kNoNode && IsSplitOf(names, fleet().cpu_features(Fleet::RowOf(node))))
+    return fleet().shared_cpu_features(Fleet::RowOf(node));
+  if (absl::Status valid = JoinCpuFeaturesInto(names, joined_features); !valid.ok()) return valid;
+  return PooledName(joined_features);
+}
+
+absl::StatusOr<PlacedVm> Scheduler::Parts::Book(const VmRecord& record, const PooledName& features,
+                                                const internal::LocalState* local) {
   const PlaceRequest& request = record.request;
-  Transaction transaction(parts_->engine.journal);
-  absl::StatusOr<Parts::Resolved> resolved =
-      parts_->ResolveNew(transaction, request.view(), request.id);
+  Transaction transaction(engine.journal);
+  absl::StatusOr<Resolved> resolved = ResolveNew(transaction, request.view(), request.id);
   if (!resolved.ok()) return resolved.status();
   Claim& claim = resolved->vm.claim;
   claim.demand = fleet().Count(request.vm);  // its disk is not new, so it joins no default pool
@@ -95,17 +113,22 @@ absl::StatusOr<PlacedVm> Scheduler::Restore(const VmRecord& record) {
   if (!status.ok()) return status;
   transaction.Allocate(claim, holding);
   const PlacedVm vm =
-      *parts_->Record(transaction, request.view(), request.id, resolved->vm, resolved->shape,
-                      {.verdict = Decision::Verdict::kPlaced, .holding = holding});
-  if (record.options != VmOptions{}) status = SetOptions(vm, record.options);
-  if (!status.ok()) return status;
+      *Record(transaction, request.view(), request.id, resolved->vm, resolved->shape,
+              {.verdict = Decision::Verdict::kPlaced, .holding = holding}, local);
+  cpu_features.Set(vm.slot, features);
+  VmOptions own;
+  CopyWithoutFeatures(record.options, own);
+  if (own != VmOptions{}) {
+    if (status = PutOptions(vm.slot, own); !status.ok()) return status;
+    Reindex(vm.slot);
+  }
 
   if (!record.target_node.empty()) {
     const Holding target = {fleet().Find(record.target_node), record.target_devices,
                             record.target_cells};
     status = CheckRestorable(fleet(), claim.demand, target, record.target_node);
     if (!status.ok()) return status;
-    parts_->BookTarget(vm.slot, target);
+    BookTarget(vm.slot, target, record.restarts);
   }
   transaction.Commit();
   return vm;

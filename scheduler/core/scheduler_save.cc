@@ -27,15 +27,6 @@ namespace {
 using stored_values::SavedNode;
 using stored_values::SavedSettings;
 
-std::vector<NodeId> ListNodesByName(const Fleet& fleet) {
-  std::vector<NodeId> nodes;
-  for (size_t row = 0; row < fleet.rows(); ++row) {
-    if (fleet.room(row).is_node()) nodes.push_back(Fleet::IdOfRow(row));
-  }
-  std::ranges::sort(nodes, {}, [&](NodeId node) { return fleet.name(node); });
-  return nodes;
-}
-
 std::vector<QuotaSpec> ListQuotasByTenant(const TenantTable& tenants) {
   std::vector<QuotaSpec> quotas;
   tenants.ForEach([&](const TenantTable::Tenant& tenant) {
@@ -53,7 +44,7 @@ class Saver {
 
   absl::Status Run() {
     const Fleet& fleet = scheduler_.fleet();
-    const std::vector<NodeId> nodes = ListNodesByName(fleet);
+    const std::vector<NodeId> nodes = scheduler_.ListNodes();
     Add(SavedSettings{.failover_reserve_percent = fleet.failover_reserve_percent()});
     for (const PoolId pool : fleet.pools().List()) Add(fleet.pools().at(pool).spec);
     for (const NodeId node : nodes) {
@@ -170,6 +161,8 @@ absl::Status Scheduler::Save(absl::FunctionRef<absl::Status(absl::string_view)> 
 }
 
 absl::Status Scheduler::Load(absl::FunctionRef<absl::StatusOr<size_t>(absl::Span<char>)> read) {
+  if (parts_->changes.recordings > 0)
+    return absl::FailedPreconditionError("cannot load a scheduler while a Recording is open");
   Scheduler loaded(parts_->options);
   // Continuing the count keeps earlier handles, also those of copies, from naming a loaded VM.
   loaded.parts_->last_generation = parts_->last_generation + 1;

@@ -10,7 +10,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "memory_optimization/byte_reader.h"
 #include "memory_optimization/byte_writer.h"
@@ -21,6 +20,7 @@
 namespace blixard::scheduler::stored_values {
 
 inline constexpr uint8_t kVersion = 1;
+inline constexpr uint8_t kRestartVersion = 2;  // of a record with `restarts`
 
 enum class Type : uint8_t {
   kNode = 1,
@@ -32,6 +32,7 @@ enum class Type : uint8_t {
   kRecord = 7,
   kSavedNode = 8,
   kSavedSettings = 9,
+  kChanges = 10,  // see change_format.h
 };
 
 struct SavedNode {
@@ -98,8 +99,10 @@ struct Layout<Scheduler::VmRecord> {
   static constexpr Type kType = Type::kRecord;
   static void Walk(auto& archive, auto& record) {
     auto& options = record.options;
-    Each(archive, options.priority, options.is_preemptible, options.is_pinned, options.eviction,
-         options.is_stopped, options.can_migrate_live, options.disks_moved);
+    archive(options.priority);
+    archive.TaggedExtension([&] { return record.restarts; }, record.restarts);
+    Each(archive, options.is_preemptible, options.is_pinned, options.eviction, options.is_stopped,
+         options.can_migrate_live, options.disks_moved);
     archive.Long(options.cpu_features);
     Each(archive, record.target_node, record.target_devices, record.target_cells);
     Layout<PlaceRequest>::Walk(archive, record.request);
@@ -122,24 +125,33 @@ struct Layout<SavedSettings> {
   static void Walk(auto& archive, auto& settings) { archive(settings.failover_reserve_percent); }
 };
 
-// kUnimplemented if it is newer than this release; kDataLoss if no release writes it.
-absl::Status CheckVersion(uint8_t version);
+// A value has the oldest version that can hold it, so that older releases read what they can.
+uint8_t VersionOf(const auto& /*value*/) { return kVersion; }
+inline uint8_t VersionOf(const Scheduler::VmRecord& record) {
+  return record.restarts ? kRestartVersion : kVersion;
+}
+
+// kUnimplemented if it is above `newest`; kDataLoss if no release writes it.
+absl::Status CheckVersion(uint8_t version, uint8_t newest = kVersion);
 
 // The value at the front of some bytes.
 struct Frame {
+  uint8_t version = 0;
   Type type{};
   absl::string_view fields{};
   absl::string_view rest{};  // the bytes after the value
 };
 // Errors: as CheckVersion; kDataLoss if the value is truncated.
 absl::StatusOr<Frame> ReadFrame(absl::string_view bytes);
+absl::Status WrongTypeError(Type want, const Frame& got);  // kInvalidArgument
 
 // As Encode of codec.h.
 template <class Value>
 absl::Status Append(const Value& value, std::string& out) {
   const size_t start = out.size();
   spec_archive::Writer writer(out);
-  Each(writer, kVersion, Layout<Value>::kType);
+  writer(VersionOf(value));
+  writer(Layout<Value>::kType);
   writer(uint32_t{0});  // the length, which is not known yet
   const size_t fields = out.size();
   Layout<Value>::Walk(writer, value);
@@ -158,14 +170,11 @@ template <class Value>
 absl::Status Consume(absl::string_view& in, Value& value) {
   const absl::StatusOr<Frame> frame = ReadFrame(in);
   if (!frame.ok()) return frame.status();
-  if (frame->type != Layout<Value>::kType) {
-    return absl::InvalidArgumentError(absl::StrCat("type of the encoded value: want ",
-                                                   static_cast<int>(Layout<Value>::kType), ", got ",
-                                                   static_cast<int>(frame->type)));
-  }
+  if (frame->type != Layout<Value>::kType) return WrongTypeError(Layout<Value>::kType, *frame);
   spec_archive::Reader reader(frame->fields);
   Layout<Value>::Walk(reader, value);
-  if (!reader.IsDone()) return absl::DataLossError("the encoded value is damaged");
+  if (!reader.IsDone() || frame->version != VersionOf(value))
+    return absl::DataLossError("the encoded value is damaged");
   in = frame->rest;
   return absl::OkStatus();
 }

@@ -46,4 +46,10 @@ VmMetadata::View VmMetadata::Find(uint32_t slot) const {
   return view;
 }
 
+void VmCpuFeatures::Set(uint32_t slot, const PooledName& features) {
+  if (features.view().empty()) return Erase(slot);
+  if (slot >= by_slot_.size()) by_slot_.resize(slot + 1);
+  by_slot_[slot] = features;
+}
+
 }  // namespace blixard::scheduler::internal

@@ -1,4 +1,4 @@
-// The names and labels of placed VMs, which plug-ins see again when a VM moves.
+// The names, labels and CPU features of placed VMs, which count again when a VM moves.
 #ifndef BLIXARD_SCHEDULER_CORE_VM_METADATA_H_
 #define BLIXARD_SCHEDULER_CORE_VM_METADATA_H_
 
@@ -11,6 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "scheduler/model/labels.h"
+#include "scheduler/state/pooled_name.h"
 
 namespace blixard::scheduler::internal {
 
@@ -31,6 +32,25 @@ class VmMetadata {
  private:
   // The number of labels, each key and value after its length, and the name. Numbers take one byte.
   std::vector<std::string> encoded_;
+};
+
+// The joined CPU features of each slot's guest. Takes no memory until a VM has some. Copyable.
+class VmCpuFeatures {
+ public:
+  void Set(uint32_t slot, const PooledName& features);
+  void Erase(uint32_t slot) {
+    if (slot < by_slot_.size()) by_slot_[slot] = {};
+  }
+  // Valid until the slot's features change.
+  absl::string_view Find(uint32_t slot) const {
+    return slot < by_slot_.size() ? by_slot_[slot].view() : absl::string_view();
+  }
+  PooledName Share(uint32_t slot) const {
+    return slot < by_slot_.size() ? by_slot_[slot] : PooledName();
+  }
+
+ private:
+  std::vector<PooledName> by_slot_;
 };
 
 }  // namespace blixard::scheduler::internal

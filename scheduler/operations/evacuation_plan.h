@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "scheduler/operations/resident_vm.h"
+#include "scheduler/state/placed_vm.h"
 
 namespace blixard::scheduler {
 
@@ -14,6 +15,7 @@ struct DrainPlan {
   std::vector<Move> moves{};
   std::vector<BlockedVm> blocked{};  // one per VM or set of tied VMs that must stay
   std::vector<uint64_t> stops{};  // VMs that stay, and must be stopped until the maintenance ends
+  std::vector<PlacedVm> stop_handles{};  // of `stops`, in Scheduler's plans
 };
 
 struct RecoveryPlan {

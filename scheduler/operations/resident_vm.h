@@ -12,6 +12,7 @@
 #include "scheduler/model/load.h"
 #include "scheduler/model/types.h"
 #include "scheduler/state/ledger.h"
+#include "scheduler/state/placed_vm.h"
 
 namespace blixard::scheduler {
 
@@ -49,6 +50,7 @@ struct Move {
   uint64_t generation = 0;
   PlacementReason reason = PlacementReason::kMigrate;
   bool restarts = false;  // stop the guest first, and start it at the target
+  PlacedVm handle{};      // of `vm`, in Scheduler's plans; not compared
 
   friend bool operator==(const Move& a, const Move& b) {
     return a.vm == b.vm && a.from == b.from && a.to == b.to && a.with_previous == b.with_previous &&
@@ -70,8 +72,11 @@ struct BlockedVm {
   // cannot move, e.g. because it is pinned.
   Misfit misfit = Misfit::kNone;
   std::string message{};  // says more than `misfit` if there is more to say
+  PlacedVm handle{};      // of `vm`, in Scheduler's plans; not compared
 
-  friend bool operator==(const BlockedVm&, const BlockedVm&) = default;
+  friend bool operator==(const BlockedVm& a, const BlockedVm& b) {
+    return a.vm == b.vm && a.misfit == b.misfit && a.message == b.message;
+  }
 };
 
 }  // namespace blixard::scheduler

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -40,7 +41,7 @@ TEST(CodecTest, TruncatedOrNewerInputChangesNothing) {
     for (size_t size = 0; size < bytes.size(); ++size) {
       ExpectRefusedAndUnchanged(bytes.substr(0, size), Value{}, absl::StatusCode::kDataLoss);
     }
-    bytes[0] = 2;
+    bytes[0] = std::is_same_v<Value, Scheduler::VmRecord> ? 3 : 2;
     ExpectRefusedAndUnchanged(bytes, Value{}, absl::StatusCode::kUnimplemented);
     bytes[0] = 0;
     ExpectRefusedAndUnchanged(bytes, Value{}, absl::StatusCode::kDataLoss);

@@ -31,6 +31,18 @@ TEST(GoldenTest, AValueHasTheDocumentedLayout) {
             "03017a0200000001");
 }
 
+TEST(GoldenTest, OnlyARecordThatRestartsHasVersion2) {
+  Scheduler::VmRecord record = SampleRecord();
+  std::string expected = Encoded(record);
+  expected[0] = 2;
+  expected[2] = static_cast<char>(expected[2] + 2);  // the length
+  expected.insert(10, "\x02\x01");                   // the tag and the flag, after the priority
+  record.restarts = true;
+  EXPECT_EQ(Encoded(record), expected);
+  expected[0] = 1;
+  EXPECT_EQ(DecodeAll(expected, record).code(), absl::StatusCode::kDataLoss);
+}
+
 TEST(GoldenTest, ValuesOfVersion1) {
   const std::string golden = ReadGolden("values_version_1.bin");
   absl::string_view in = golden;

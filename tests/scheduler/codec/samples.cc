@@ -100,7 +100,7 @@ Scheduler SampleScheduler() {
   status.Update(scheduler.SetQuota(SampleQuota().tenant, SampleQuota().quota));
   status.Update(scheduler.Restore(SampleRecord()).status());
   const VmSpec plain = {.resources = {1000, 1024, 10}, .local_disks = true};
-  status.Update(scheduler.Adopt({.vm = plain, .node = target.name}).status());
+  status.Update(scheduler.Restore({.request = {.vm = plain, .node = target.name}}).status());
   CHECK_EQ(status, absl::OkStatus());
   return scheduler;
 }
