@@ -11,7 +11,7 @@ else()
   find_package(blixard REQUIRED)
 endif()
 
-add_library(cluster cluster.cc replicated_cluster.cc)
+add_library(cluster cluster.cc old_decisions.cc replicated_cluster.cc)
 target_link_libraries(cluster PUBLIC blixard::memory_optimization blixard::raft blixard::scheduler)
 add_executable(cluster_daemon main.cc)
 target_link_libraries(cluster_daemon PRIVATE cluster blixard::tcp blixard::allocation_hook)

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "memory_optimization/no_destructor.h"
+#include "old_decisions.h"
 #include "scheduler/core/codec.h"
 #include "scheduler/core/vm_config.h"
 
@@ -17,8 +18,11 @@ namespace scheduler = blixard::scheduler;
 
 namespace {
 
-// A decision is any number of changes, each a kind and an encoded value, and then the response.
-enum Kind : char { kResponse = 1, kNode, kGroup, kVm, kRemoval, kMove, kConfirmation, kAbort };
+// A decision is its kind, the scheduler's changes unless it is a refusal, and the response. The
+// kinds in between are those of old_decisions.h.
+enum Kind : char { kRefusal = 1, kChanges = 9 };
+
+constexpr size_t kMaxProgressBytes = 160;  // of the response to drain or recover
 
 // Takes a million strings, so kMaxVms keeps it from filling up.
 memory::CountedStringPool& Tenants() {
@@ -32,13 +36,48 @@ VmName Name(absl::string_view text) {
   return name;
 }
 
-// vm ID NAME TENANT VCPUS GIB NODE[>TARGET] [KEY=VALUE]...
+// vm ID NAME TENANT VCPUS GIB NODE[>TARGET] [KEY=VALUE]..., with >> if the move restarts the VM
 void Describe(const scheduler::Scheduler::VmRecord& record, std::string& out) {
   const scheduler::PlaceRequest& vm = record.request;
   absl::StrAppend(&out, "vm ", vm.id, " ", vm.name, " ", vm.tenant, " ",
                   vm.vm.resources.vcpu_milli / 1000, " ", vm.vm.resources.memory_mib / 1024, " ",
-                  vm.node, record.target_node.empty() ? "" : ">", record.target_node);
+                  vm.node, record.restarts ? ">" : "", record.target_node.empty() ? "" : ">",
+                  record.target_node);
   for (const auto& [key, value] : vm.labels) absl::StrAppend(&out, " ", key, "=", value);
+}
+
+struct Evacuation {
+  std::vector<scheduler::Move> moves;
+  std::vector<scheduler::BlockedVm> blocked;
+};
+
+absl::StatusOr<Evacuation> PlanDrain(scheduler::Scheduler& scheduler, scheduler::NodeId node) {
+  if (scheduler.fleet().is_unavailable(node))
+    return absl::FailedPreconditionError("the node is dead; use recover");
+  scheduler.SetCordoned(node, true);
+  const auto plan = scheduler.PlanDrain(node);
+  if (!plan.ok()) return plan.status();
+  return Evacuation{plan->moves, plan->blocked};
+}
+
+absl::StatusOr<Evacuation> PlanRecovery(scheduler::Scheduler& scheduler, scheduler::NodeId node) {
+  if (absl::Status marked = scheduler.SetUnavailable(node, true); !marked.ok()) return marked;
+  const auto plan = scheduler.PlanRecovery({node});
+  if (!plan.ok()) return plan.status();
+  return Evacuation{plan->moves, plan->left_over};
+}
+
+// Counts the VMs without a target, and the moves that the client must end first: those to the node,
+// and live migrations from a dead one. Only the client knows where such a guest runs.
+size_t CountBlockers(const scheduler::Scheduler& scheduler, scheduler::NodeId node,
+                     const std::vector<scheduler::BlockedVm>& blocked) {
+  size_t count = 0;
+  for (const scheduler::BlockedVm& vm : blocked) count += scheduler.FindMove(vm.handle) ? 0 : 1;
+  const bool is_dead = scheduler.fleet().is_unavailable(node);
+  for (const scheduler::Move& move : scheduler.ListMoves()) {
+    if (move.to.node == node || (is_dead && move.from.node == node && !move.restarts)) ++count;
+  }
+  return count;
 }
 
 }  // namespace
@@ -82,47 +121,79 @@ class Cluster::Words {
 };
 
 absl::string_view Cluster::Decide(absl::string_view request, uint32_t level, size_t max_bytes) {
-  decision_.clear();
-  absl::Status status = Choose(request, level);  // undoes whatever it books
-  if (status.ok() && decision_.size() > max_bytes) {
-    status = absl::OutOfRangeError(
-        absl::StrCat("decision: want at most ", max_bytes, " bytes, got ", decision_.size()));
+  scheduler::Scheduler::Recording recording(scheduler_);  // rolls back what is not committed
+  const auto encode = [&] { return recording.Encode(decision_ = kChanges); };
+  const auto fits = [&] {
+    return encode().ok() && decision_.size() + kMaxProgressBytes <= max_bytes;
+  };
+  response_.clear();
+  absl::Status status = Run(request, level, fits);
+  status.Update(encode());
+  if ((decision_ += response_).size() > max_bytes) {
+    status.Update(absl::OutOfRangeError(
+        absl::StrCat("decision: want at most ", max_bytes, " bytes, got ", decision_.size())));
   }
-  if (status.ok()) status = Apply(decision_, [](const std::string&) {}).status();
-  if (status.ok()) return decision_;
-  return decision_ = char{kResponse} + absl::StrCat("error: ", status.message().substr(0, 500));
+  if (!status.ok())
+    return decision_ = char{kRefusal} + absl::StrCat("error: ", status.message().substr(0, 500));
+  recording.Commit([this](const Record* before, const Record* after) { Index(before, after); });
+  return decision_;
 }
 
-// Writes the decision.
-absl::Status Cluster::Choose(absl::string_view request, uint32_t level) {
+absl::StatusOr<absl::string_view> Cluster::Apply(absl::string_view decision, OnChange on_change) {
+  const auto on_vm = [&](const Record* before, const Record* after) {
+    on_change((after != nullptr ? after : before)->request.tenant);
+    Index(before, after);
+  };
+  const char kind = decision.empty() ? '\0' : decision[0];
+  if (kind != kRefusal && kind != kChanges) return ApplyOldDecision(decision, scheduler_, on_vm);
+  decision.remove_prefix(1);
+  if (kind == kRefusal) return decision;
+  if (absl::Status status = scheduler_.ApplyChanges(decision, on_vm); !status.ok()) return status;
+  return decision;
+}
+
+// Changes the scheduler, and writes the response.
+absl::Status Cluster::Run(absl::string_view request, uint32_t level, Fits fits) {
   Words words(request);
   const absl::string_view verb = words.Next();
+  const bool is_move = verb == "migrate" || verb == "finish";
+  const bool is_evacuation = verb == "drain" || verb == "recover";
+  if ((is_move || is_evacuation) && level < kMoveLevel)
+    return absl::FailedPreconditionError("moves need feature level 1");
+  if (is_evacuation) return Evacuate(verb, words, fits);
   if (verb == "place") return Place(words);
   if (verb == "remove") {
     const uint64_t id = words.Number();
     if (id > last_id_) return absl::NotFoundError("no VM has had this ID");
-    if (const auto vm = scheduler_.FindById(id)) WriteVm(kRemoval, *vm);
-    absl::StrAppend(&(decision_ += kResponse), "removed ", id);
+    if (const auto vm = scheduler_.FindById(id)) scheduler_.Remove(*vm);
+    absl::StrAppend(&response_, "removed ", id);
     return words.Finish("remove ID");
   }
-  absl::Status status = absl::InvalidArgumentError("unknown command");
-  if (verb == "node") {
-    scheduler::NodeSpec node = {.name = std::string(words.Next()), .capacity = words.Size()};
-    while (!words.empty()) node.labels.push_back(words.Label());
-    std::ranges::sort(node.labels);  // as the scheduler keeps them, so that a retry is equal
-    status = words.Finish("node NAME VCPUS GIB [KEY=VALUE]...");
-    status.Update(scheduler::Encode(node, decision_ += kNode));
-  } else if (verb == "affinity" || verb == "anti-affinity") {
-    scheduler::GroupSpec group = {.name = std::string(words.Next()), .rules = {{}}};  // kApart
-    if (verb == "affinity") group.rules[0].kind = scheduler::GroupRuleKind::kTogether;
-    status = words.Finish("affinity|anti-affinity GROUP");
-    status.Update(scheduler::Encode(group, decision_ += kGroup));
-  } else if (verb == "migrate" || verb == "finish") {
-    if (level < kMoveLevel) return absl::FailedPreconditionError("moves need feature level 1");
-    status = Move(verb, words);
+  absl::StrAppend(&response_, request);
+  if (is_move) return Move(verb, words);
+  if (verb == "node") return AddNode(words);
+  if (verb != "affinity" && verb != "anti-affinity")
+    return absl::InvalidArgumentError("unknown command");
+  using enum scheduler::GroupRuleKind;
+  const std::vector<scheduler::GroupRule> rules = {{verb == "affinity" ? kTogether : kApart}};
+  const absl::string_view group = words.Next();
+  if (absl::Status read = words.Finish("affinity|anti-affinity GROUP"); !read.ok()) return read;
+  const absl::Status defined = scheduler_.DefineGroup(group, rules);
+  return absl::IsAlreadyExists(defined) ? scheduler_.SetGroupRules(group, rules) : defined;
+}
+
+absl::Status Cluster::AddNode(Words& words) {
+  scheduler::NodeSpec node = {.name = std::string(words.Next()), .capacity = words.Size()};
+  while (!words.empty()) node.labels.push_back(words.Label());
+  if (absl::Status read = words.Finish("node NAME VCPUS GIB [KEY=VALUE]..."); !read.ok())
+    return read;
+  std::ranges::sort(node.labels);  // as the scheduler keeps them, so that a retry is equal
+  const scheduler::Fleet& fleet = scheduler_.fleet();
+  if (const scheduler::NodeId known = fleet.Find(node.name); known != scheduler::kNoNode) {
+    node.cordoned = fleet.is_cordoned(known);
+    if (fleet.spec(known) == node) return absl::OkStatus();  // a retry
   }
-  absl::StrAppend(&(decision_ += kResponse), request);
-  return status;
+  return scheduler_.AddNode(node).status();
 }
 
 absl::Status Cluster::Place(Words& words) {
@@ -144,7 +215,7 @@ absl::Status Cluster::Place(Words& words) {
   if (absl::Status read = words.Finish("place NAME TENANT VCPUS GIB ..."); !read.ok()) return read;
 
   if (const auto known = vms_.find(Name(config->name)); known != vms_.end()) {
-    WriteVm(kResponse, *scheduler_.FindById(known->second.id));
+    Describe(RecordOf(*scheduler_.FindById(known->second.id)), response_);
     const scheduler::PlaceRequest& vm = record_.request;
     const bool is_retry = vm.tenant == config->tenant && vm.vm == config->spec &&
                           vm.labels == config->labels && vm.groups == config->groups;
@@ -152,11 +223,8 @@ absl::Status Cluster::Place(Words& words) {
   }
   if (vms_.size() == kMaxVms) return absl::ResourceExhaustedError("too many VMs");
   const auto placed = scheduler_.PlaceConfig(*config, {.id = last_id_ + 1});
-  if (!placed.ok()) return placed.status();
-  WriteVm(kVm, *placed);
-  WriteVm(kResponse, *placed);
-  scheduler_.Remove(*placed);
-  return absl::OkStatus();
+  if (placed.ok()) Describe(RecordOf(*placed), response_);
+  return placed.status();
 }
 
 absl::Status Cluster::Move(absl::string_view verb, Words& words) {
@@ -168,72 +236,53 @@ absl::Status Cluster::Move(absl::string_view verb, Words& words) {
   const bool is_target = node == (begun ? begun->to.node : vm->node());
   if (verb == "finish") {
     if (!is_target && node != vm->node()) return absl::NotFoundError("the VM is not on this node");
-    if (begun) WriteVm(is_target ? kConfirmation : kAbort, *vm);
-  } else if (!is_target) {  // else a retry
-    auto step = scheduler_.PlanMigration(*vm, node);
-    if (step.ok()) step = scheduler_.BeginMoves(*step);
-    if (!step.ok()) return step.status();
-    for (const scheduler::Move& move : *step) {
-      WriteVm(kMove, *scheduler_.FindBySlot(move.vm));
-      CHECK_EQ(scheduler_.AbortMove(move), absl::OkStatus());
+    if (!begun) return absl::OkStatus();  // a retry
+    return is_target ? scheduler_.ConfirmMove(*begun).status() : scheduler_.AbortMove(*begun);
+  }
+  if (is_target) return absl::OkStatus();  // a retry
+  const auto step = scheduler_.PlanMigration(*vm, node);
+  return step.ok() ? scheduler_.BeginMoves(*step).status() : step.status();
+}
+
+absl::Status Cluster::Evacuate(absl::string_view verb, Words& words, Fits fits) {
+  const absl::string_view name = words.Next();
+  if (absl::Status valid = words.Finish("drain|recover NODE"); !valid.ok()) return valid;
+  const scheduler::NodeId node = scheduler_.fleet().Find(name);
+  if (node == scheduler::kNoNode) return absl::NotFoundError("no such node");
+  const auto plan = verb == "drain" ? PlanDrain(scheduler_, node) : PlanRecovery(scheduler_, node);
+  if (!plan.ok()) return plan.status();
+
+  size_t began = 0;
+  size_t remaining = 0;
+  size_t blocked = CountBlockers(scheduler_, node, plan->blocked);
+  for (absl::Span<const scheduler::Move> rest = plan->moves; !rest.empty();) {
+    const absl::Span<const scheduler::Move> step = scheduler::FirstStep(rest);
+    rest.remove_prefix(step.size());
+    scheduler::Scheduler::Recording trial(scheduler_);
+    if (!scheduler_.BeginMoves(step).ok()) {
+      ++remaining;  // it needs an earlier step to finish
+    } else if (!fits()) {
+      ++(began == 0 ? blocked : remaining);  // alone, it would fit no later decision either
+    } else {
+      trial.Commit();
+      ++began;
     }
   }
+  absl::StrAppend(&response_, verb, " ", name, " began ", began, " remaining ", remaining,
+                  " blocked ", blocked);
   return absl::OkStatus();
 }
 
-// A record names its node, because a NodeId is valid in only one Scheduler.
-void Cluster::WriteVm(char kind, const scheduler::PlacedVm& vm) {
+const Cluster::Record& Cluster::RecordOf(const scheduler::PlacedVm& vm) {
   CHECK_EQ(scheduler_.GetRecord(vm, record_), absl::OkStatus());
-  decision_ += kind;
-  if (kind == kResponse) return Describe(record_, decision_);
-  CHECK_EQ(scheduler::Encode(record_, decision_), absl::OkStatus());
+  return record_;
 }
 
-absl::StatusOr<absl::string_view> Cluster::Apply(absl::string_view decision, OnChange on_change) {
-  while (!decision.empty() && decision[0] >= kResponse && decision[0] <= kAbort) {
-    const char kind = decision[0];
-    decision.remove_prefix(1);
-    if (kind == kResponse) return decision;
-    const absl::Status status = kind == kNode    ? ApplyNode(decision)
-                                : kind == kGroup ? ApplyGroup(decision)
-                                                 : ApplyVm(kind, decision, on_change);
-    if (!status.ok()) return status;
-  }
-  return absl::DataLossError("unknown decision");
-}
-
-absl::Status Cluster::ApplyNode(absl::string_view& in) {
-  scheduler::NodeSpec node;
-  if (absl::Status read = scheduler::Decode(in, node); !read.ok()) return read;
-  const scheduler::NodeId known = scheduler_.fleet().Find(node.name);
-  const bool is_retry = known != scheduler::kNoNode && scheduler_.fleet().spec(known) == node;
-  return is_retry ? absl::OkStatus() : scheduler_.AddNode(node).status();
-}
-
-absl::Status Cluster::ApplyGroup(absl::string_view& in) {
-  scheduler::GroupSpec group;
-  absl::Status status = scheduler::Decode(in, group);
-  if (status.ok()) status = scheduler_.DefineGroup(group.name, group.rules);
-  return absl::IsAlreadyExists(status) ? scheduler_.SetGroupRules(group.name, group.rules) : status;
-}
-
-absl::Status Cluster::ApplyVm(char kind, absl::string_view& in, OnChange on_change) {
-  if (absl::Status read = scheduler::Decode(in, record_); !read.ok()) return read;
-  on_change(record_.request.tenant);
-  const auto old = scheduler_.FindById(record_.request.id);
-  if (kind == kAbort) return scheduler_.AbortMove(*scheduler_.FindMove(*old));
-  if (kind == kConfirmation) return scheduler_.ConfirmMove(*scheduler_.FindMove(*old)).status();
-  if (old) scheduler_.Remove(*old);
-  vms_.erase(Name(record_.request.name));
-  if (kind == kRemoval) return absl::OkStatus();
-  const absl::StatusOr<scheduler::PlacedVm> vm = scheduler_.Restore(record_);
-  if (vm.ok()) Index(*vm);
-  return vm.status();
-}
-
-void Cluster::Index(const scheduler::PlacedVm& vm) {
-  CHECK_EQ(scheduler_.GetRecord(vm, record_), absl::OkStatus());
-  vms_[Name(record_.request.name)] = {vm.id, Tenants().Intern(record_.request.tenant).value()};
+void Cluster::Index(const Record* before, const Record* after) {
+  if (before != nullptr) vms_.erase(Name(before->request.name));
+  if (after == nullptr) return;
+  const scheduler::PlaceRequest& vm = after->request;
+  vms_[Name(vm.name)] = {vm.id, Tenants().Intern(vm.tenant).value()};
   last_id_ = std::max(last_id_, vm.id);
 }
 
@@ -245,7 +294,7 @@ std::string Cluster::List(absl::string_view tenant) const {
   }
   std::sort(ids.begin(), ids.end());  // the order of a FlatMap differs between replicas
   std::string lines;
-  scheduler::Scheduler::VmRecord record;
+  Record record;
   for (const uint64_t id : ids) {
     CHECK_EQ(scheduler_.GetRecord(*scheduler_.FindById(id), record), absl::OkStatus());
     Describe(record, lines);
@@ -263,8 +312,6 @@ std::string Cluster::Save() const {
 absl::Status Cluster::Load(absl::string_view saved) {
   if (absl::Status read = scheduler::Decode(saved, scheduler_); !read.ok()) return read;
   if (!absl::SimpleAtoi(saved, &last_id_)) return absl::DataLossError("the last ID is missing");
-  for (size_t row = 0; row < scheduler_.fleet().rows(); ++row) {
-    for (const auto& vm : scheduler_.VmsOn(scheduler::Fleet::IdOfRow(row))) Index(vm);
-  }
+  for (const scheduler::PlacedVm& vm : scheduler_.ListVms()) Index(nullptr, &RecordOf(vm));
   return absl::OkStatus();
 }

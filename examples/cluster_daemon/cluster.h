@@ -21,12 +21,16 @@ using VmName = blixard::memory::InlineString<blixard::scheduler::kMaxNameBytes>;
 //   remove ID
 //   migrate ID NODE                           also books NODE, for the VM and its affinity group
 //   finish ID NODE                            ends that VM's move, on its source or its target
+//   drain NODE                                cordons NODE, and begins to migrate its VMs
+//   recover NODE                              marks a fenced NODE dead, and begins to restart its
+//   VMs
 //
+// The last two begin the steps that fit one decision, and respond with how many remain.
 // Every request is safe to retry. Copyable. Not thread-safe.
 class Cluster {
  public:
   static constexpr size_t kMaxVms = 100'000;  // the state must fit in memory
-  static constexpr uint32_t kMoveLevel = 1;   // the feature level of migrate and finish
+  static constexpr uint32_t kMoveLevel = 1;   // the feature level of the requests that move VMs
   using OnChange = absl::FunctionRef<void(const std::string& tenant)>;
 
   // On the leader: decides and books the request. The decision has at most `max_bytes`, which must
@@ -46,21 +50,23 @@ class Cluster {
     blixard::memory::CountedString tenant;  // many VMs share one copy
   };
   class Words;
+  using Record = blixard::scheduler::Scheduler::VmRecord;
+  using Fits = absl::FunctionRef<bool()>;  // whether the changes so far fit the decision
 
-  absl::Status Choose(absl::string_view request, uint32_t level);
+  absl::Status Run(absl::string_view request, uint32_t level, Fits fits);
+  absl::Status AddNode(Words& words);
   absl::Status Place(Words& words);
   absl::Status Move(absl::string_view verb, Words& words);
-  void WriteVm(char kind, const blixard::scheduler::PlacedVm& vm);
-  absl::Status ApplyNode(absl::string_view& in);
-  absl::Status ApplyGroup(absl::string_view& in);
-  absl::Status ApplyVm(char kind, absl::string_view& in, OnChange on_change);
-  void Index(const blixard::scheduler::PlacedVm& vm);
+  absl::Status Evacuate(absl::string_view verb, Words& words, Fits fits);
+  const Record& RecordOf(const blixard::scheduler::PlacedVm& vm);
+  void Index(const Record* before, const Record* after);
 
   blixard::scheduler::Scheduler scheduler_;
   blixard::memory::FlatMap<VmName, Vm> vms_;
   uint64_t last_id_ = 0;  // IDs are never reused, so a late retry cannot remove a namesake
   // Buffers that keep their capacity.
-  blixard::scheduler::Scheduler::VmRecord record_;
+  Record record_;
+  std::string response_;
   std::string decision_;
 };
 

@@ -9,7 +9,8 @@
 std::string NextRequest(blixard::memory::SplitMix& random, blixard::raft::FeatureLevel /*level*/) {
   constexpr const char* kPatterns =
       "node n$0 16 64 zone=z$1,affinity g$1,anti-affinity g$0,place v$2 t$1 2 4,remove $2,"
-      "place v$2 t$1 1 2 app=a$0 on:zone=z$1 in:g$0,migrate $2 n$0,finish $2 n$0";
+      "place v$2 t$1 1 2 app=a$0 on:zone=z$1 in:g$0,migrate $2 n$0,finish $2 n$0,"
+      "node m$2 16 64 zone=z$1,place v$2 t$1 1 2,drain m$2,recover n$0,finish $2 m$2";
   const std::vector<absl::string_view> patterns = absl::StrSplit(kPatterns, ',');
   const uint64_t n = random.Next();
   return absl::Substitute(patterns[random.Below(patterns.size())], n % 5, n % 2, n % 41);

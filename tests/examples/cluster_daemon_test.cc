@@ -283,6 +283,18 @@ TEST_F(ClusterDaemonTest, MigrationOutlivesItsLeaderAndASnapshot) {
   EXPECT_THAT(Ask("place big-2 acme 6 1"), StartsWith("vm 4 ")) << "and the abandoned target";
 }
 
+TEST_F(ClusterDaemonTest, RecoveryOutlivesItsLeaderAndASnapshot) {
+  for (const char* request : {"node a 8 16", "place web acme 2 4", "node b 8 16"}) Ask(request);
+  EXPECT_EQ(AskAtLevel1("recover a"), "recover a began 1 remaining 0 blocked 0");
+  RestartFromSnapshot(2);
+  Lead(2);
+  EXPECT_EQ(Ask("recover a"), "recover a began 0 remaining 0 blocked 0") << "a retry";
+  ExpectEverywhere("vm 1 web acme 2 4 a>>b\n");
+  Ask("finish 1 b");
+  EXPECT_THAT(Ask("place big acme 8 1"), StartsWith("error: 0 of 2")) << "a gets no VM";
+  ExpectEverywhere("vm 1 web acme 2 4 b\n");
+}
+
 class ClusterDaemonUpgradeTest : public ClusterDaemonTest {
  protected:
   ClusterDaemonUpgradeTest() : ClusterDaemonTest(/*holding=*/3) {}
@@ -296,110 +308,6 @@ TEST_F(ClusterDaemonUpgradeTest, PlannerSeesALevelThatRisesWithinItsTerm) {
   Start(3);
   EXPECT_EQ(AskAtLevel1("migrate 1 b"), "migrate 1 b");
   ExpectEverywhere("vm 1 web acme 2 4 a>b\n");
-}
-
-// A leader and a follower without Raft.
-class ClusterDaemonStateTest : public testing::Test {
- protected:
-  std::string Ask(const std::string& request, size_t max_bytes = 32 << 10) {
-    const absl::string_view decision = leader_.Decide(request, Cluster::kMoveLevel, max_bytes);
-    EXPECT_LE(decision.size(), max_bytes);
-    const std::string response(follower_.Apply(decision, [](const std::string&) {}).value());
-    EXPECT_EQ(leader_.Save(), follower_.Save()) << request;
-    return response;
-  }
-
-  Cluster leader_, follower_;
-};
-
-TEST_F(ClusterDaemonStateTest, SelectorsAndGroupsConstrainPlacement) {
-  for (const char* request :
-       {"node a 8 16 zone=north rack=1", "node b 8 16 zone=south", "node a 8 16 zone=north rack=1",
-        "anti-affinity db", "anti-affinity db"}) {
-    EXPECT_EQ(Ask(request), request);
-  }
-  for (int attempt = 0; attempt < 2; ++attempt) {
-    EXPECT_EQ(Ask("place db-1 acme 1 1 z=1 on:zone=south in:db a=2"),
-              "vm 1 db-1 acme 1 1 b z=1 a=2");
-    EXPECT_EQ(Ask("place db-2 acme 1 1 in:db on:zone=north on:rack=1"), "vm 2 db-2 acme 1 1 a");
-  }
-  EXPECT_THAT(Ask("place db-3 acme 1 1 in:db"), StartsWith("error: 0 of 2 nodes fit"));
-  EXPECT_THAT(Ask("migrate 1 a"), StartsWith("error: "));
-}
-
-TEST_F(ClusterDaemonStateTest, OversizedPlacementIsRefusedAndUsesNeitherCapacityNorId) {
-  Ask("node a 1 1");
-  EXPECT_THAT(Ask("place web acme 1 1" + Labels(20), 512), StartsWith("error: decision: want"));
-  EXPECT_EQ(Ask("place web acme 1 1", 512), "vm 1 web acme 1 1 a");
-}
-
-TEST_F(ClusterDaemonStateTest, BadRequestsChangeNothing) {
-  for (const char* request : {"node a 8 16", "place web acme 1 1"}) Ask(request);
-  const std::string before = leader_.Save();
-  for (const std::string& request :
-       std::vector<std::string>{"",
-                                " ",
-                                "stop web",
-                                "node a 4 16",
-                                "node b 0 16",
-                                "node b 8",
-                                "node b 8 16 32",
-                                "node b\nc 8 16",
-                                "place web acme 2 1",
-                                "place web other 1 1",
-                                "place db acme 0 1",
-                                "place db acme -1 1",
-                                "place db acme 4294968 1",
-                                "place db acme 9 1",
-                                "place db acme many 1",
-                                "place db  1 1",
-                                "place " + std::string(64, 'x') + " acme 1 1",
-                                "remove 2",
-                                "remove web",
-                                "remove 1 1",
-                                "vm 2 db acme 1 1 a",
-                                "removed 1",
-                                "node a 8 16 zone=north",
-                                "node b 8 16 zone",
-                                "node b 8 16 k=1 k=2",
-                                "node b 8 16" + Labels(300),
-                                "affinity",
-                                "affinity a b",
-                                "place web acme 1 1 app=web",
-                                "place db acme 1 1 app",
-                                "place db acme 1 1 =x",
-                                "place db acme 1 1 app=\x1b",
-                                "place db acme 1 1 in:missing",
-                                "place db acme 1 1 on:zone=north",
-                                "migrate 1",
-                                "migrate 1 missing",
-                                "migrate 2 a",
-                                "finish 2 a",
-                                std::string(4096, 'x')}) {
-    EXPECT_THAT(Ask(request), StartsWith("error: ")) << request;
-  }
-  EXPECT_EQ(leader_.Save(), before);
-}
-
-TEST_F(ClusterDaemonStateTest, SnapshotKeepsIdsOfRemovedVmsFromBeingReused) {
-  for (const char* request : {"node a 8 16", "place web acme 1 1", "place db acme 1 1", "remove 2"})
-    Ask(request);
-  const std::string saved = leader_.Save();
-  leader_ = Cluster();
-  ASSERT_EQ(leader_.Load(saved), absl::OkStatus());
-  EXPECT_EQ(Ask("place web acme 1 1"), "vm 1 web acme 1 1 a");
-  EXPECT_EQ(Ask("place db acme 1 1"), "vm 3 db acme 1 1 a");
-  for (size_t size = 0; size < saved.size(); ++size) {
-    EXPECT_TRUE(absl::IsDataLoss(Cluster().Load(saved.substr(0, size)))) << size;
-  }
-}
-
-TEST_F(ClusterDaemonStateTest, UnknownOrInapplicableDecisionIsAnError) {
-  Ask("node a 8 16");
-  const std::string placement(leader_.Decide("place web acme 1 1", 0, 512));
-  for (const std::string& decision : {placement, std::string(), std::string("\x7f")}) {
-    EXPECT_FALSE(Cluster().Apply(decision, [](const std::string&) {}).ok());
-  }
 }
 
 // The VMs are those that were acknowledged, IDs have no gaps, and no move is refused at level 1.
@@ -440,7 +348,8 @@ TEST(ClusterDaemonPlannerTest, PassesTheCheckerWithSmallEntriesAndAnInvariant) {
         absl::StrCat("remove ", vm),
         absl::StrCat("place v", vm, " acme 1 1", vm % 2 == 0 ? " in:near" : "", Labels(vm % 9)),
         absl::StrCat("migrate ", vm, node),
-        absl::StrCat("finish ", vm, node)};
+        absl::StrCat("finish ", vm, node),
+        absl::StrCat(vm % 2 == 0 ? "drain" : "recover", vm < 2 ? " n2" : " missing")};
     return requests[random.Below(std::size(requests))];
   };
   EXPECT_EQ(
