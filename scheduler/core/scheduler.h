@@ -96,7 +96,6 @@ struct PlaceConfigOptions {
 std::string Describe(const Refusal& refusal, const Fleet& fleet);
 absl::string_view MisfitName(Misfit misfit);
 
-// A PlacedVm (placed_vm.h) is a VM's handle, and its `holding` says where the VM is.
 // Every method that takes a stale handle or move changes nothing, and returns kNotFound if it
 // returns a status. Not thread-safe.
 class Scheduler {
