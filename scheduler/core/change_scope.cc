@@ -91,7 +91,7 @@ internal::LocalState Scheduler::Parts::ReadLocalState(const ObjectKey& key) cons
       local.previous_node = state->second.previous_node;
       local.moved_in = state->second.moved_in;
     }
-    if (const auto load = loads.find(key.slot); load != loads.end()) local.load = load->second;
+    if (const LoadHistory* load = FindLoad(key.slot)) local.load = *load;
   }
   return local;
 }

@@ -168,9 +168,8 @@ class Scheduler::Parts::ChangeApplier {
       local.moved_in = parts_.latest_interval;
     }
     const ChangeScope scope(parts_, {.slot = old.slot});
-    auto history = parts_.loads.extract(old.slot);
+    if (const LoadHistory* latest = parts_.FindLoad(old.slot)) local.load = *latest;
     scheduler_.Remove(old);
-    parts_.loads.insert(std::move(history));  // the same node, so this allocates nothing
     return BookAgain(record, *features, local);
   }
 
@@ -179,7 +178,7 @@ class Scheduler::Parts::ChangeApplier {
                          const LocalState& local) {
     const absl::StatusOr<PlacedVm> vm = parts_.Book(record, features, &local);
     if (!vm.ok()) return vm.status();
-    if (local.load) parts_.loads.try_emplace(local.slot, *local.load);
+    if (local.load) parts_.loads[local.slot] = local.load;
     if (local.moved_in) {
       Mobility& state = parts_.mobility[local.slot];
       state.previous_node = local.previous_node;

@@ -61,11 +61,9 @@ ResidentVm Scheduler::Parts::Resident(Transaction& transaction, uint32_t slot,
   ResidentVm vm = Resident(slot);
   vm.claim.source = vm.holding.node;
   vm.claim.reason = reason;
-  if (const auto found = loads.find(slot); found != loads.end()) {
-    vm.load = &found->second;
-    if (engine.policy_state.load != nullptr)
-      vm.claim.load = engine.policy_state.load->FindLoad(vms[slot].generation);
-  }
+  vm.load = FindLoad(slot);
+  if (vm.load != nullptr && engine.policy_state.load != nullptr)
+    vm.claim.load = engine.policy_state.load->FindLoad(vms[slot].generation);
   if (vm.claim.vm->local_disks) {
     vm.is_movable &= reason == PlacementReason::kMigrate && HasMobility(slot) &&
                      mobility.find(slot)->second.options.disks_moved;
@@ -178,7 +176,9 @@ absl::Status Scheduler::RecordLoad(const PlacedVm& vm, uint32_t interval,
   if (status.ok())
     status = CheckPlausible(sample, parts_->specs.at(parts_->vms[vm.slot].shape).resources);
   if (!status.ok()) return status;
-  parts_->loads[vm.slot].Record(interval, sample);
+  if (vm.slot >= parts_->loads.size()) parts_->loads.resize(parts_->vms.size());
+  std::optional<LoadHistory>& history = parts_->loads[vm.slot];
+  (history ? *history : history.emplace()).Record(interval, sample);
   parts_->latest_interval = std::max(parts_->latest_interval, interval);
   return status;
 }

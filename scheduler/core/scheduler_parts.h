@@ -62,9 +62,9 @@ struct VmRecords {
   VmMetadata metadata;
   VmCpuFeatures cpu_features;
   memory::FlatMap<uint64_t, uint32_t> slot_by_id;
-  memory::FlatMap<uint32_t, Mobility> mobility;  // by slot
-  std::map<uint32_t, LoadHistory> loads;         // by slot
-  uint32_t latest_interval = 0;                  // of all of them
+  memory::FlatMap<uint32_t, Mobility> mobility;   // by slot
+  std::vector<std::optional<LoadHistory>> loads;  // by slot; empty until the first sample
+  uint32_t latest_interval = 0;                   // of all of them
   PreemptibleIndex preemptible;
   std::optional<uint64_t> digest;  // see Parts::ComputeDigest
 };
@@ -284,7 +284,7 @@ struct Scheduler::Parts : internal::VmRecords {
     if (vm.id != 0) slot_by_id.erase(vm.id);
     metadata.Erase(vm.slot);
     cpu_features.Erase(vm.slot);
-    loads.erase(vm.slot);
+    if (vm.slot < loads.size()) loads[vm.slot].reset();
     slots.Release(vm.slot);
     by_node.Erase(vm.node(), vm.slot);
     specs.Release(vm.shape);
@@ -346,6 +346,9 @@ struct Scheduler::Parts : internal::VmRecords {
           disks_moved};
   }
 
+  const LoadHistory* FindLoad(uint32_t slot) const {
+    return slot < loads.size() && loads[slot] ? &*loads[slot] : nullptr;
+  }
   bool HasMobility(uint32_t slot) const { return !mobility.empty() && mobility.contains(slot); }
   bool IsTaken(uint64_t slot) const {
     return slot < vms.size() && slots.Contains(static_cast<uint32_t>(slot));

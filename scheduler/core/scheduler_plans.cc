@@ -115,12 +115,10 @@ absl::StatusOr<DrainPlan> Scheduler::PlanDrain(NodeId node, EvictionStrategy fal
 absl::StatusOr<RebalancePlan> Scheduler::PlanRebalance(const RebalanceOptions& options) {
   Transaction scope(parts_->engine.journal);
   std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kRebalance);
-  for (ResidentVm& vm : vms) {
-    const auto state = parts_->mobility.find(static_cast<uint32_t>(vm.id));
-    const std::optional<uint32_t> moved_in =
-        state == parts_->mobility.end() ? std::nullopt : state->second.moved_in;
-    vm.is_resting =
-        moved_in && options.load.now < uint64_t{*moved_in} + options.load.rest_intervals;
+  for (const auto& [slot, state] : parts_->mobility) {
+    if (state.moved_in &&
+        options.load.now < uint64_t{*state.moved_in} + options.load.rest_intervals)
+      std::ranges::lower_bound(vms, slot, {}, &ResidentVm::id)->is_resting = true;
   }
   absl::StatusOr<RebalancePlan> plan =
       scheduler::PlanRebalance(parts_->engine, vms, options, kNotCancelled);
