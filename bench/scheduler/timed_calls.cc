@@ -2,7 +2,7 @@
 
 #include <glog/logging.h>
 
-#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -47,6 +47,8 @@ class CallList {
     AddSettings();
     AddMoves();
     AddRecovery();
+    AddChangeLog();
+    AddListings();
     AddFleetCalls();
     AddLoadCalls();
     AddPreemptions();
@@ -214,6 +216,35 @@ class CallList {
         kMaxPlanUs;
   }
 
+  void AddChangeLog() {
+    Add("Recording, Place, Encode, rollback", [this] {
+      const Scheduler::Recording recording(scheduler_);
+      Require(scheduler_.Place(small_));
+      bytes_.clear();
+      Require(recording.Encode(bytes_));
+    });
+    const auto record = [this] {
+      Scheduler::Recording recording(scheduler_);
+      bytes_.clear();
+      const PlacedVm vm = Require(scheduler_.Place({.vm = small_.vm, .id = UINT64_MAX}));
+      Require(recording.Encode(bytes_));
+      recording.Commit();
+      scheduler_.Remove(vm);
+      Require(recording.Encode(bytes_));
+      recording.Commit();
+    };
+    Add("Recording, Place, Remove, with Encode and Commit", record);
+    Add("ApplyChanges of Place and Remove", [this] {
+      for (absl::string_view in = bytes_; !in.empty();) Require(scheduler_.ApplyChanges(in));
+    }).prepare = record;
+  }
+
+  void AddListings() {
+    AddFleetCall("ListNodes", [this] { CHECK(!scheduler_.ListNodes().empty()); });
+    AddFleetCall("ListVms", [this] { CHECK(!scheduler_.ListVms().empty()); });
+    AddFleetCall("ListMoves", [this] { CHECK(scheduler_.ListMoves().empty()); });
+  }
+
   void AddFleetCall(std::string name, std::function<void()> run) {
     Add(std::move(name), std::move(run), Scope::kFleet);
   }
@@ -231,7 +262,7 @@ class CallList {
     AddRebalance("defragment", {.goal = RebalanceGoal::kDefragment,
                                 .large_vm = scheduler::VmSpec{.resources = {32'000, 131'072}}});
     AddRebalance("balance", {.goal = RebalanceGoal::kBalance});
-    // Neither can be undone.
+    // Plug-ins and scores cannot be removed, so they are added to a copy.
     AddFleetCall("copy, AddPlugin, AddScore", [this] {
       Scheduler copy = scheduler_;
       Require(copy.AddPlugin({.name = "any", .filter = [](auto&, auto&) { return true; }}));
