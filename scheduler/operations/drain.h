@@ -1,5 +1,5 @@
 // Plans to move chosen VMs, and takes tied VMs along where affinity demands it. Both functions
-// change nothing and cost O(vms).
+// change nothing and cost O(vms), which must include the VMs to move and all that are tied to them.
 #ifndef BLIXARD_SCHEDULER_OPERATIONS_DRAIN_H_
 #define BLIXARD_SCHEDULER_OPERATIONS_DRAIN_H_
 
