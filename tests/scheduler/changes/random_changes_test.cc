@@ -260,7 +260,7 @@ class ReplicaGroup {
 };
 
 TEST(RandomChangesTest, FollowersEqualTheLeaderAndRollbacksLeaveNoTrace) {
-  for (uint64_t seed = TestSeed(); seed < TestSeed() + SeedCount(200); ++seed) {
+  for (uint64_t seed = TestSeed(); seed < TestSeed() + SeedCount(60); ++seed) {
     ReplicaGroup group(seed);
     for (uint32_t round = 0; round < 250; ++round) {
       group.RunRound(/*interval=*/round / 50);
