@@ -206,8 +206,9 @@ v1::LoadSamples ToProto(const LoadReport::Guest& guest) {
 
 class GrpcSession final : public Session {
  public:
-  GrpcSession(rpc::PlacementClient& client, NodeIdentity node, uint64_t incarnation)
-      : client_(client), node_(std::move(node)), incarnation_(incarnation) {}
+  GrpcSession(rpc::PlacementClient& client, NodeIdentity node, uint64_t incarnation,
+              LastPosition& position)
+      : client_(client), node_(std::move(node)), incarnation_(incarnation), position_(position) {}
 
   absl::StatusOr<Clock::duration> Heartbeat() override {
     const auto response = client_.Ask(NewRequest<v1::HeartbeatRequest>());
@@ -222,8 +223,10 @@ class GrpcSession final : public Session {
     request.set_wait_seconds(version_ == 0 ? 0 : kLongPollSeconds);
     absl::StatusOr<v1::ListAssignmentsResponse> response;
     do {
+      request.set_position(position_.Get());
       response = client_.Ask(request);
       if (!response.ok()) return response.status();
+      position_.Set(response->position());
       load_interval_seconds_ = response->load_interval_seconds();
     } while (response->unchanged());
     // Such a cluster drops parts of the reports. Heartbeats go on, so that the host is not fenced.
@@ -237,6 +240,7 @@ class GrpcSession final : public Session {
       return absl::FailedPreconditionError(
           "the cluster needs a new report after an upgrade or a restore; joining again");
     version_ = response->version();
+    owes_report_ = response->report_again();
     std::vector<Assignment> assignments;
     for (const auto& listed : response->assignments())
       assignments.push_back(FromProto(listed, *response));
@@ -246,6 +250,7 @@ class GrpcSession final : public Session {
   absl::Status Report(const NodeReport& report) override {
     auto request = NewRequest<v1::ReportGuestsRequest>();
     request.set_sequence(++sequence_);
+    request.set_position(position_.Get());
     for (const GuestReport& guest : report.guests) *request.add_guests() = ToProto(guest);
     if (report.host) *request.mutable_host() = ToProto(*report.host, node_);
     request.set_complete(report.unknown.has_value());
@@ -272,6 +277,7 @@ class GrpcSession final : public Session {
     return seconds == 0 ? std::nullopt : std::optional(std::chrono::seconds(seconds));
   }
 
+  bool owes_report() const override { return owes_report_; }
   uint64_t leader_term() const override { return leader_term_; }
 
   // Returns the term of the first call, so that a change of leader in between is noticed.
@@ -311,7 +317,9 @@ class GrpcSession final : public Session {
   rpc::OperationsClient client_;
   const NodeIdentity node_;
   const uint64_t incarnation_;
+  LastPosition& position_;
   uint64_t version_ = 0;
+  bool owes_report_ = false;
   uint64_t sequence_ = 0;
   bool was_level_too_low_ = false;
   std::atomic<uint32_t> load_interval_seconds_ = 0;
@@ -362,7 +370,7 @@ absl::Status GrpcControlPlane::RegisterLostNode() {
   const std::lock_guard lock(registration_mutex_);
   if (absl::Status status = calls_.Ask(registration_).status(); !status.ok()) return status;
   joined_.clear_registration();
-  return absl::AbortedError("a restore or a forced quorum had lost the node; registered it again");
+  return absl::AbortedError("the cluster had gone back to before the node; registered it again");
 }
 
 absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus& host) {
@@ -374,6 +382,7 @@ absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus
   request.set_checks_owner(true);
   request.set_former_incarnation(joined_.incarnation());
   request.set_former_registration(joined_.registration());
+  request.set_position(position_.Get());
   request.set_migration_address(node_.migration_address);
   *request.mutable_host() = ToProto(host, node_);
   const auto response = calls_.Ask(request);
@@ -389,7 +398,7 @@ absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus
     was_refused_ = registration_.has_capacity() && !calls_.Ask(registration_).ok();
   }
   LOG(INFO) << "joined as node " << node_.name << ", incarnation " << response->incarnation();
-  return std::make_unique<GrpcSession>(client_, node_, response->incarnation());
+  return std::make_unique<GrpcSession>(client_, node_, response->incarnation(), position_);
 }
 
 }  // namespace blixard::agent

@@ -23,6 +23,23 @@ struct NodeIdentity {
   std::vector<uint64_t> hardware_ids{};
 };
 
+// The `position` of the latest listing, which outlasts its session. Thread-safe.
+class LastPosition {
+ public:
+  std::string Get() const {
+    const std::lock_guard lock(mutex_);
+    return position_;
+  }
+  void Set(const std::string& position) {
+    const std::lock_guard lock(mutex_);
+    position_ = position;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::string position_;
+};
+
 class GrpcControlPlane final : public ControlPlane {
  public:
   // `client` must outlive this object, and this object its sessions.
@@ -43,6 +60,7 @@ class GrpcControlPlane final : public ControlPlane {
   const NodeIdentity node_;
   bool was_refused_ = false;     // a join, since the last registration
   v1::JoinNodeResponse joined_;  // the last success
+  LastPosition position_;
   std::mutex registration_mutex_;
   v1::RegisterHostRequest registration_;  // the last one
 };

@@ -29,6 +29,8 @@ class Session {
   virtual absl::Status Report(const NodeReport& report) = 0;
   // As of the last listing; nullopt while the cluster takes no samples.
   virtual std::optional<std::chrono::seconds> load_interval() const { return std::nullopt; }
+  // As of the last listing: the cluster waits for a complete report, even if nothing has changed.
+  virtual bool owes_report() const { return false; }
   // As of the last heartbeat; 0 if it is unknown.
   virtual uint64_t leader_term() const { return 0; }
   virtual absl::StatusOr<LoadSchedule> ReportLoad(const LoadReport& /*report*/) {

@@ -118,6 +118,7 @@ void NodeAgent::FollowAssignments(Session& session, std::stop_source end) {
     const absl::StatusOr<std::vector<Assignment>> assignments = session.AwaitAssignments();
     if (log.Record(assignments.status())) {
       reconciler_.Assign(*assignments);
+      if (session.owes_report()) reconciler_.RepeatCompleteReport();
     } else if (EndsSession(assignments.status())) {
       end.request_stop();
     } else {

@@ -299,4 +299,10 @@ void Reconciler::Acknowledge(const NodeReport& report) {
   if (report.host) acknowledged_host_ = report.host;
 }
 
+void Reconciler::RepeatCompleteReport() {
+  const std::lock_guard lock(mutex_);
+  acknowledged_unknown_.reset();
+  report_ready_.notify_all();
+}
+
 }  // namespace blixard::agent

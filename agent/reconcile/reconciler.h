@@ -50,6 +50,7 @@ class Reconciler {
   // Waits for changes since the last acknowledged report. Empty after `timeout`.
   NodeReport AwaitReport(Clock::duration timeout);
   void Acknowledge(const NodeReport& report);
+  void RepeatCompleteReport();
 
  private:
   struct Slot {

@@ -143,6 +143,15 @@ void TranslateUnknownGuests(const v1::ReportGuestsRequest& message,
   }
 }
 
+absl::Status TranslatePosition(const std::string& position,
+                               scheduler::stored::LifecycleRequest& command) {
+  constexpr size_t kMaxBytes = 256;
+  if (position.empty() ||
+      (position.size() <= kMaxBytes && command.mutable_position()->ParseFromString(position)))
+    return absl::OkStatus();
+  return absl::InvalidArgumentError("position is not that of a ListAssignmentsResponse");
+}
+
 }  // namespace
 
 absl::Status Translate(const v1::JoinNodeRequest& message, LifecycleWrite& write) {
@@ -155,7 +164,9 @@ absl::Status Translate(const v1::JoinNodeRequest& message, LifecycleWrite& write
   write.command.set_former_incarnation(message.former_incarnation());
   write.command.set_former_registration(message.former_registration());
   if (message.has_host()) TranslateHost(message.host(), write.command);
-  return scheduler::ValidateHost(scheduler::HostIdentityOf(message));
+  absl::Status valid = scheduler::ValidateHost(scheduler::HostIdentityOf(message));
+  valid.Update(TranslatePosition(message.position(), write.command));
+  return valid;
 }
 
 absl::Status Translate(const v1::ReportGuestsRequest& message, LifecycleWrite& write) {
@@ -172,7 +183,7 @@ absl::Status Translate(const v1::ReportGuestsRequest& message, LifecycleWrite& w
     guest.set_cpu(AddCpu(JoinReported(reported.cpu_features()), report));
   }
   if (message.has_host()) TranslateHost(message.host(), write.command);
-  return absl::OkStatus();
+  return TranslatePosition(message.position(), write.command);
 }
 
 }  // namespace blixard::rpc

@@ -5,6 +5,7 @@
 #ifndef BLIXARD_RPC_OPERATIONS_ASSIGNMENT_POLLS_H_
 #define BLIXARD_RPC_OPERATIONS_ASSIGNMENT_POLLS_H_
 
+#include <atomic>
 #include <chrono>
 #include <map>
 #include <mutex>
@@ -43,6 +44,7 @@ class AssignmentPolls {
     Clock::time_point deadline;
   };
 
+  bool AwaitsSkip();
   void Tick();
   void ConfirmReads();
   // All of these need mutex_.
@@ -51,6 +53,7 @@ class AssignmentPolls {
   void FinishExpired(Clock::time_point now);
 
   const ServiceParts parts_;
+  std::atomic<bool> has_skipped_ = false;
   // Held from listing a node until its poll is stored, so that no change slips in between.
   mutable std::mutex mutex_;
   std::multimap<std::string, Poll> polls_;  // by node

@@ -116,7 +116,8 @@ void AddStartRestored(CLI::App& cluster, CommandContext& context) {
   flags->run.AddDryRun(command);
   flags->confirmation.AddTo(command);
   command.footer(
-      "For hosts that have lost power before backup restore --hold. First stop or delete the VMs "
+      "For hosts that have lost power before a restore or a forced quorum. First stop or delete "
+      "the VMs "
       "that should stay down. Blocked VMs, and those that run elsewhere, are skipped. Exits with "
       "code 1 until all nodes have reported or been fenced. It is safe to repeat.\n\n"
       "Examples:\n  blixardctl cluster start-restored --dry-run\n"

@@ -103,6 +103,7 @@ absl::Status Drain(const MaintenanceFlags& flags, const CommandContext& context)
 
 constexpr auto kListenTime = std::chrono::seconds(15);
 constexpr auto kListenInterval = std::chrono::milliseconds(200);
+constexpr char kNotSilent[] = "not silent yet";
 
 // An agent sends four heartbeats per lease. With a long lease, a pause of kListenTime proves
 // nothing.
@@ -110,22 +111,25 @@ std::chrono::seconds OverdueAfter(std::chrono::seconds lease) {
   return std::max(kListenTime, lease / 3);
 }
 
-// Returns whether the node's agent has stopped sending heartbeats, or false if that is not known
-// yet. Fails if one has arrived since `start`.
-absl::StatusOr<bool> IsSilent(const std::string& name, std::chrono::steady_clock::time_point start,
-                              std::chrono::seconds lease, const CommandContext& context) {
+// Says what the fence of the node still waits for; empty if nothing. Fails if a heartbeat has
+// arrived since `start`, or after two leases.
+absl::StatusOr<std::string> FindFenceWait(const std::string& name,
+                                          std::chrono::steady_clock::time_point start,
+                                          std::chrono::seconds lease,
+                                          const CommandContext& context) {
   const auto node = FindNode(context, name, v1::CONSISTENCY_LINEARIZABLE);
   if (!node.ok()) return node.status();
   const v1::NodeStatus& status = node->node().status();
-  if (status.incarnation() == 0 || status.state() == v1::NodeStatus::SILENT ||
-      status.state() == v1::NodeStatus::FENCED)
-    return true;
+  if (status.incarnation() == 0 || status.state() == v1::NodeStatus::FENCED) return "";
+  const bool is_silent = status.state() == v1::NodeStatus::SILENT;
   const auto listened = std::chrono::steady_clock::now() - start;
   v1::GetHeartbeatRequest request;
   request.set_node(name);
   const auto heartbeat = OperationCalls{context}.Ask(request);
   if (absl::IsAborted(heartbeat.status())) {
-    if (listened < 2 * lease) return false;  // a host that is off becomes silent meanwhile
+    if (is_silent) return "";
+    // A host that is off becomes silent meanwhile.
+    if (listened < 2 * lease) return std::string(kNotSilent);
     return absl::FailedPreconditionError(
         fmt::format("cannot fence node \"{}\" yet: it is not silent after two leases, and {}; try "
                     "again later, or add --force",
@@ -141,7 +145,14 @@ absl::StatusOr<bool> IsSilent(const std::string& name, std::chrono::steady_clock
         "power the node off first, or add --force",
         name));
   }
-  return listened >= kListenTime && pause >= OverdueAfter(lease);
+  if (!is_silent && (listened < kListenTime || pause < OverdueAfter(lease)))
+    return std::string(kNotSilent);
+  const std::string& sign = heartbeat->sign_of_life();
+  if (sign.empty() || listened < 2 * lease) return sign;
+  return absl::FailedPreconditionError(
+      fmt::format("cannot fence node \"{}\": {}, so its VMs would run twice; power the node off "
+                  "first, or add --force",
+                  name, sign));
 }
 
 // Listens to all nodes at the same time.
@@ -151,16 +162,24 @@ absl::Status AwaitSilence(std::vector<std::string> names, const CommandContext& 
   const std::chrono::seconds lease(settings->settings().lease_seconds());
   const auto start = std::chrono::steady_clock::now();
   for (bool is_first = true;; is_first = false) {
+    std::vector<std::string> not_silent;
     for (const std::string& name : std::exchange(names, {})) {
-      const absl::StatusOr<bool> is_silent = IsSilent(name, start, lease, context);
-      if (!is_silent.ok()) return is_silent.status();
-      if (!*is_silent) names.push_back(name);
+      const absl::StatusOr<std::string> wait = FindFenceWait(name, start, lease, context);
+      if (!wait.ok()) return wait.status();
+      if (wait->empty()) continue;
+      names.push_back(name);
+      if (*wait == kNotSilent) {
+        not_silent.push_back(name);
+      } else if (is_first) {
+        PrintWarning(
+            fmt::format("node {}: {}; waiting for up to {} s", name, *wait, 2 * lease.count()));
+      }
     }
     if (names.empty()) return absl::OkStatus();
-    if (is_first) {
-      PrintWarning(fmt::format("{} {} not silent yet; listening for heartbeats for about {} s",
-                               NameNodes(names), names.size() == 1 ? "is" : "are",
-                               OverdueAfter(lease).count()));
+    if (is_first && !not_silent.empty()) {
+      PrintWarning(fmt::format("{} {} {}; listening for heartbeats for about {} s",
+                               NameNodes(not_silent), not_silent.size() == 1 ? "is" : "are",
+                               kNotSilent, OverdueAfter(lease).count()));
     }
     std::this_thread::sleep_for(kListenInterval);
   }
@@ -212,7 +231,9 @@ absl::Status Fence(const MaintenanceFlags& flags, const CommandContext& context)
     return RunWrite(context, flags.run, request, NameNodes(flags.names) + " fenced" + next,
                     RunFlags::Until::kHandedOver);
   };
+  several.set_force(flags.force);
   v1::FenceNodeRequest one;
+  one.set_force(flags.force);
   one.set_name(flags.names[0]);
   *one.mutable_precondition() = several.preconditions(0);
   one.set_incarnation(several.nodes(0).incarnation());
@@ -294,14 +315,14 @@ void AddNodeLifecycle(CLI::App& node, CommandContext& context) {
       add("fence", "Declare nodes powered off and restart their VMs elsewhere",
           "Power the node off first: this command does not. If its agent is not "
           "silent yet, waits 15 s or a third of the lease, and refuses if a heartbeat arrives. "
-          "Exits with "
+          "Also refuses a host that keeps answering the fence command's probe. Exits with "
           "code 1 if a VM cannot be recovered yet; the fence still holds. Name all "
           "nodes that failed together, up to 500, so that their VMs restart in order of priority.");
   fence.add_option("--incarnation", flags->incarnation,
                    "Fail if the node's agent has rejoined since node get showed this incarnation. "
                    "Default: the current one");
   fence.add_flag("--force", flags->force,
-                 "Do not listen for heartbeats first. If the node is running, its VMs run twice");
+                 "Ignore heartbeats and the probe. If the node is running, its VMs run twice");
   flags->confirmation.AddTo(fence);
   flags->run.AddAll(fence);
   RunForEach(fence, flags, context, Fence, together);

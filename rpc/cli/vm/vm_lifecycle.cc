@@ -215,7 +215,7 @@ void AddVmLifecycle(CLI::App& vm, CommandContext& context) {
   flags->vm.confirmation.AddTo(
       add("unblock", "Let a VM start and move without the state that only its host has",
           "This can lose data, or make the VM run twice; vm get says what is at stake. After "
-          "backup restore --hold, it also accepts the record of an unconfirmed VM as it is.\n\n",
+          "a restore, it also accepts the record of an unconfirmed VM as it is.\n\n",
           Unblock));
 
   CLI::App& pending =

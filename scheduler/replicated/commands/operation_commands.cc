@@ -12,6 +12,7 @@
 #include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/controllers/plan_execution.h"
 #include "scheduler/replicated/lifecycle/controllers/protection.h"
+#include "scheduler/replicated/lifecycle/controllers/rewind_hold.h"
 #include "scheduler/replicated/store/settings_limits.h"
 
 namespace blixard::scheduler::commands {
@@ -98,6 +99,7 @@ void FinishLeaseChange(Editor& editor, const Body::Reconcile::LeaseChange& chang
 Result Reconcile(Editor& editor) {
   const Body::Reconcile& reconcile = editor.command().reconcile();
   if (editor.index().agents > 0) lifecycle::EnsureOwner(editor);
+  lifecycle::EndAgentWait(editor);
   if (reconcile.has_replicas()) {
     stored::ClusterRecord cluster = editor.table().cluster();
     *cluster.mutable_replicas() = reconcile.replicas();

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "scheduler/replicated/lifecycle/editor/holds.h"
 
 namespace blixard::scheduler::commands {
 namespace {
@@ -17,13 +18,14 @@ std::string Cannot(const char* action, absl::string_view name, const std::string
   return cause.empty() ? "" : absl::StrCat("cannot ", action, " \"", name, "\": ", cause);
 }
 
-std::string QuotaCause(const Ledger& ledger, absl::string_view name, const VmSpec& vm,
+std::string QuotaCause(const lifecycle::Editor& editor, absl::string_view name, const VmSpec& vm,
                        const VmSpec* before) {
-  const TenantTable::Tenant* const tenant = ledger.tenants().Find(name);
+  const TenantTable::Tenant* const tenant = editor.state().ledger().tenants().Find(name);
   if (tenant == nullptr) return "";
   const auto excess = TenantTable::FindExcess(*tenant, vm, before);
   if (!excess) return "";
   return absl::StrCat(ExcessStatus(tenant->name, *excess).message(),
+                      lifecycle::NoteChargedDeletions(editor, name),
                       "; delete VMs or raise the limit with blixardctl tenant set");
 }
 
@@ -67,15 +69,15 @@ std::string AdoptionCause(const VmSpec& vm, const NodeSpec& node) {
 
 }  // namespace
 
-std::string ExplainQuota(const Ledger& ledger, const VmKey& key, const VmSpec& vm) {
-  return Cannot("create VM", key.name, QuotaCause(ledger, key.tenant, vm, nullptr));
+std::string ExplainQuota(const lifecycle::Editor& editor, const VmKey& key, const VmSpec& vm) {
+  return Cannot("create VM", key.name, QuotaCause(editor, key.tenant, vm, nullptr));
 }
 
-std::string ExplainGrowth(const Ledger& ledger, const VmKey& key, const VmSpec& before,
+std::string ExplainGrowth(const lifecycle::Editor& editor, const VmKey& key, const VmSpec& before,
                           const VmSpec& after) {
   const VmSpec nothing;
   return Cannot("grow VM", key.name,
-                QuotaCause(ledger, key.tenant, IncreaseOf(before, after), &nothing));
+                QuotaCause(editor, key.tenant, IncreaseOf(before, after), &nothing));
 }
 
 std::string ExplainAdoption(const Ledger& ledger, const NewVm& vm, const VmSpec& spec) {

@@ -27,7 +27,7 @@ enum class OutcomeCode : uint8_t {
   kInvalid = 7,        // the request could not be decoded; nothing was recorded
   kLimitReached = 8,   // the cluster holds as many nodes or VMs as it may (ClusterLimits)
   // Refused because of its id, from feature level 1 on; nothing was done and nothing recorded.
-  kBusy = 9,         // as many requests are remembered as may be: later there is room again
+  kBusy = 9,         // nothing changed or is remembered, so the same request may be retried
   kIdReused = 10,    // the id stands for another request; an EarlierRequest follows the outcome
   kIdAnswered = 11,  // its client said that it had the answer and would not ask again
   // Of requests with a body.

@@ -147,6 +147,14 @@ absl::StatusOr<std::optional<FailureDetector::Time>> FailureDetector::FindLastHe
   return heard_at;
 }
 
+// An agent sends four heartbeats per lease.
+bool FailureDetector::IsHeartbeatOverdue(const Agent& agent, Time now) const {
+  constexpr Duration kMinPause = std::chrono::seconds(15);
+  const Lease* const lease = FindLease(agent);
+  const Duration pause = std::min(length_, std::max(kMinPause, length_ / 3));
+  return lease != nullptr && now - std::max(StartOf(*lease).real, granted_.real) >= pause;
+}
+
 FailureDetector::Start FailureDetector::StartAt(Time now) const {
   return {.real = now, .listening = std::max(now, paused_until_) - paused_};
 }

@@ -91,6 +91,8 @@ class FailureDetector {
   bool IsWarmingUp(Time now) const { return now - granted_.real <= length_ / 2; }
   // Errors: kAborted if a heartbeat is due and may have been refused, or MayUseLongerLease.
   absl::StatusOr<std::optional<Time>> FindLastHeartbeat(const Agent& agent, Time now) const;
+  // Whether this leader has listened for more than a heartbeat interval, and heard none.
+  bool IsHeartbeatOverdue(const Agent& agent, Time now) const;
 
  private:
   // The start of a lease, on the real clock and on the one that stands still in doubt.

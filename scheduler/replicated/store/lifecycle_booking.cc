@@ -38,12 +38,18 @@ std::optional<Claim> ResolveHold(const stored::Hold& hold, SpecCache& specs,
   return *claim;
 }
 
-// Only the record decides, so a hold that was stored before level 8 is released as it was booked.
-bool ChargeSize(const stored::Hold& hold, int32_t sign, Transaction& transaction) {
-  return !hold.charges_size() ||
-         transaction.BookQuota(hold.tenant(),
-                               {.vcpu_milli = hold.vcpu_milli(), .memory_mib = hold.memory_mib()},
-                               sign);
+// Only the record decides, so a hold that was stored at a lower level is released as it was booked.
+bool ChargeSize(const stored::Hold& hold, int32_t sign, SpecCache& specs,
+                Transaction& transaction) {
+  if (!hold.charges_size()) return true;
+  TenantAmounts amounts = {.vcpu_milli = hold.vcpu_milli(), .memory_mib = hold.memory_mib()};
+  if (hold.kind() == stored::Hold::TERMINATING) {
+    const DecodedVm decoded(ResourcesOf(hold), specs.Find(hold.needs()));
+    const auto& gpus = decoded.config().spec.devices;
+    amounts.vms = 1;
+    amounts.device_thousandths = uint64_t{gpus.count} * gpus.share;
+  }
+  return transaction.BookQuota(hold.tenant(), amounts, sign);
 }
 
 // The size of an unknown guest is not booked, so nothing says how much its node has left.
@@ -71,7 +77,7 @@ bool BookHold(const stored::Hold& hold, SpecCache& specs, Transaction& transacti
   if (!IsBooked(hold)) return fleet.Contains(NodeId{hold.node()});
   const std::optional<Claim> claim = ResolveHold(hold, specs, transaction);
   if (!claim || !fleet.CanRestore(claim->demand, HoldingOf(hold))) return false;
-  if (!ChargeSize(hold, 1, transaction)) return false;
+  if (!ChargeSize(hold, 1, specs, transaction)) return false;
   transaction.Allocate(*claim, HoldingOf(hold));
   return true;
 }
@@ -79,7 +85,7 @@ bool BookHold(const stored::Hold& hold, SpecCache& specs, Transaction& transacti
 void ReleaseHold(const stored::Hold& hold, SpecCache& specs, Transaction& transaction) {
   if (!IsBooked(hold)) return;
   transaction.Release(ResolveHold(hold, specs, transaction).value(), HoldingOf(hold));
-  CHECK(ChargeSize(hold, -1, transaction));
+  CHECK(ChargeSize(hold, -1, specs, transaction));
 }
 
 NodeId FindLastNode(const Fleet& fleet, const stored::Disks& disks) {

@@ -199,6 +199,10 @@ inline bool HasTenant(const stored::Operation& operation) {
 inline bool IsBooked(const stored::Hold& hold) {
   return hold.vcpu_milli() > 0 || hold.kind() == stored::Hold::SHRINK;
 }
+// Whether it is the guest of a deleted VM, and still counts toward its tenant's quota.
+inline bool IsChargedDeletion(const stored::Hold& hold) {
+  return hold.kind() == stored::Hold::TERMINATING && hold.charges_size() && IsBooked(hold);
+}
 inline uint64_t GenerationOf(const LifecycleTable& table, const stored::VmRecord& vm) {
   return table.cluster().generation_base() + vm.generation() + 1;
 }
@@ -206,7 +210,7 @@ inline uint64_t GenerationOf(const LifecycleTable& table, const stored::VmRecord
 inline uint64_t GenerationOf(const LifecycleTable& table, const stored::Hold& termination) {
   return std::max(termination.generation(), table.cluster().generation_base());
 }
-// After a held restore (lifecycle/editor/unconfirmed.h).
+// After a hold (lifecycle/editor/unconfirmed.h).
 inline bool IsUnconfirmed(const stored::VmRecord& vm) {
   return vm.unconfirmed() != stored::VmRecord::CONFIRMED;
 }

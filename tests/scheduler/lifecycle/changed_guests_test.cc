@@ -86,6 +86,52 @@ TEST_F(ChangedGuestsTest, QuotaCountsTheFormerSizeUntilTheGuestStops) {
   EXPECT_EQ(NodeOf({"t", "w"}), "a");
 }
 
+TEST_F(ChangedGuestsTest, QuotaCountsADeletedVmUntilItsGuestStops) {
+  LimitTo(8);
+  BootSix();
+  hosts["a"].stalls_stops = true;
+  Do(calls::Delete("v", "t"));
+  Wait(3);
+  Elect();
+  ExpectCharged(6);
+  ExpectRefused(calls::Submit("w", {.vcpus = 6, .tenant = "t"}), OutcomeCode::kQuota,
+                "a deleted VM counts until its guest has stopped");
+  EXPECT_THAT(Try(calls::Place("w", {.vcpus = 6, .tenant = "t"})).message,
+              testing::HasSubstr("a deleted VM counts until its guest has stopped"));
+  Do(calls::Submit("w", {.vcpus = 6, .tenant = "t", .wait = true}));
+  Wait(3);
+  EXPECT_EQ(NodeOf({"t", "w"}), "");
+  hosts["a"].Repair();
+  Wait(4);
+  EXPECT_EQ(NodeOf({"t", "w"}), "a");
+  ExpectCharged(6);
+}
+
+TEST_F(ChangedGuestsTest, DeletedVmFreesItsQuotaOnceItsNodeIsNotReady) {
+  LimitTo(8);
+  BootSix();
+  Boot("late", {.tenant = "t"});
+  AddHosts("bc", 16);
+  hosts["a"].is_connected = false;
+  Do(calls::Delete("v", "t"));
+  Do(calls::Submit("w", {.vcpus = 6, .node = "b", .tenant = "t", .wait = true}));
+  Wait(kLease / 2);
+  EXPECT_EQ(NodeOf({"t", "w"}), "");
+  Wait(kLease);
+  EXPECT_EQ(NodeOf({"t", "w"}), "b");
+  Do(calls::Delete("late", "t"));
+  ExpectCharged(6);
+}
+
+TEST_F(ChangedGuestsTest, MoveIsChargedOnce) {
+  BootSix();
+  AddHosts("b", 16);
+  Observe([this] { ExpectCharged(6); });
+  Do(OfTenant(calls::Migrate("v", "b")));
+  Wait(20);
+  EXPECT_EQ(NodeOf({"t", "v"}), "b");
+}
+
 TEST_F(ChangedGuestsTest, OnlyGrowthBeyondTheGuestsSizeNeedsQuota) {
   BootSix();
   LimitTo(1);

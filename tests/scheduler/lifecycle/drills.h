@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
 #include "memory_optimization/split_mix.h"
 #include "tests/scheduler/lifecycle/simulated_hosts.h"
@@ -43,11 +44,12 @@ class Drill {
   // No VM runs twice after a restore, and the hosts end up running what the backup asks for.
   // Without an `old_backup`, it takes one and then changes the cluster.
   void Restore(const std::string& old_backup);
-  // Between a held restore and an operator's command, no guest that differs from its record starts,
-  // stops or moves, and no unheard host is fenced. The others are confirmed.
+  // Between a default restore and an operator's command, no guest that differs from its record
+  // starts, stops or moves, and no unheard host is fenced. The others are confirmed.
   void HoldRestore(const std::string& old_backup);
-  // No VM ID, generation or incarnation of the lost history is used again.
+  // The same, and no VM ID, generation or incarnation of the lost history is used again.
   void ForceQuorum();
+  void PutBackOlderCopy();
 
  private:
   // A placed or pending VM.
@@ -74,6 +76,9 @@ class Drill {
   void ChangeAfterBackup();
   void StartAndStopSome();
   void AcceptRecords();
+  void PowerOffSome();
+  void ExpectHold();
+  void LoseHistory(absl::FunctionRef<void(const std::string& snapshot)> rewind);
   void ExpectNoSecondCopies(uint64_t first_new_id);
 
   SimulatedHosts hosts_;

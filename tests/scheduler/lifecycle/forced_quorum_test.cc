@@ -1,4 +1,5 @@
-// After a forced quorum, no ID or generation of the lost history is used again.
+// After a forced quorum, no ID or generation of the lost history is used again. From level 9, the
+// cluster also holds.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -13,7 +14,7 @@ namespace {
 
 class ForcedQuorumTest : public LifecycleTest {
  protected:
-  ForcedQuorumTest() {
+  explicit ForcedQuorumTest(uint32_t level = kNewestLevel) : LifecycleTest({}, level) {
     AddHostsWithTemplate("abc");
     Boot("db", {.node = "a", .template_name = "t"});
   }
@@ -27,12 +28,55 @@ class ForcedQuorumTest : public LifecycleTest {
   }
 };
 
+class ForcedQuorumAtLevel8Test : public ForcedQuorumTest {
+ protected:
+  ForcedQuorumAtLevel8Test() : ForcedQuorumTest(8) {}
+};
+
+TEST_F(ForcedQuorumTest, LostStartsAndStopsAreNotUndone) {
+  Boot("standby", {.node = "b", .template_name = "t"});
+  Do(calls::Stop("standby"));
+  Wait(5);
+  const std::string survivor = Snapshot();
+  Do(calls::Stop("db"));
+  Do(calls::Start("standby"));
+  Wait(5);
+  ForceQuorum(survivor);
+  Wait(2 * kLease);
+  EXPECT_THAT(hosts.HostsOf("db"), testing::IsEmpty());
+  EXPECT_THAT(hosts.HostsOf("standby"), testing::ElementsAre("b"));
+  EXPECT_THAT(Status("standby").message, testing::HasSubstr("recorded as stopped on b, found run"));
+  Do(calls::Start("db"));
+  Wait(5);
+  ExpectRunsOnlyOn("db", "a");
+}
+
+TEST_F(ForcedQuorumTest, HoldOfManyVmsOutlastsAnElectionAndRefusesWrites) {
+  constexpr int kVms = 2500;
+  AddHosts("d", kVms);
+  hosts["d"].is_connected = false;
+  for (int i = 0; i < kVms; ++i)
+    Do(calls::Place("a-vm-whose-name-fills-the-entry-" + std::to_string(i), {.node = "d"}));
+  const uint64_t drain = Do(calls::Drain("a"));
+  ForceQuorum(Snapshot());
+  Do({.body = leases().Poll(now()).value()});
+  ASSERT_FALSE(table().index().unconfirmed_by_node.empty());
+  ExpectRefused(calls::Stop("db"), OutcomeCode::kBusy, "a quorum was forced");
+  Elect();
+  Wait(2);
+  EXPECT_FALSE(table().cluster().has_pending_hold());
+  EXPECT_EQ(table().index().unconfirmed_by_node.size(), kVms + 1);
+  EXPECT_EQ(Op(drain).state(), stored::Operation::CANCELLED);
+  EXPECT_EQ(Op(drain).reason(), "a quorum was forced");
+}
+
 TEST_F(ForcedQuorumTest, FirstRequestGetsANewIdEachTime) {
   for (int round = 0; round < 3; ++round) {
     const std::string survivor = Snapshot();
     Do(calls::Place("lost"));
     const uint64_t lost = VmIdOf("lost");
     ForceQuorum(survivor);
+    Do({.body = leases().Poll(now()).value()});
     Do(calls::Place("new"));
     EXPECT_GT(VmIdOf("new"), lost);
     Do(calls::Delete("new"));
@@ -54,7 +98,7 @@ TEST_F(ForcedQuorumTest, IdleClusterSkipsOnceAndKeepsItsGuests) {
   EXPECT_EQ(hosts.starts("db"), 1);
 }
 
-TEST_F(ForcedQuorumTest, DrainRecoveryAndDeletionContinue) {
+TEST_F(ForcedQuorumAtLevel8Test, DrainRecoveryAndDeletionContinue) {
   Boot("web", {.node = "b", .template_name = "t"});
   Boot("old", {.node = "c", .template_name = "t"});
   const uint64_t drain = Do(calls::Drain("b"));

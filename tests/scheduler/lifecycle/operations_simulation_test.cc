@@ -137,6 +137,7 @@ void RunDrills(const SimulatedHosts& hosts, const std::string& snapshot, const s
   Drill(hosts, snapshot, seed).Restore(seed % 2 == 0 ? backup : "");
   Drill(hosts, snapshot, seed).HoldRestore(seed % 2 == 1 ? backup : "");
   Drill(hosts, snapshot, seed).ForceQuorum();
+  Drill(hosts, snapshot, seed).PutBackOlderCopy();
   Drill repeated(hosts, snapshot, seed);
   for (int i = 0; i < 4; ++i)
     coverage[{Operation::REBALANCE, Operation::SUCCEEDED}] += repeated.Rebalance();

@@ -1,4 +1,4 @@
-// The drills that rewind the history: a held restore and a forced quorum.
+// The drills that rewind the history: a restore, a forced quorum and an older copy of the data.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -47,18 +47,15 @@ void Drill::AcceptRecords() {
   ExpectHostsMatch(cluster_.state(), hosts_);
 }
 
-void Drill::HoldRestore(const std::string& old_backup) {
-  StartAndStopSome();
-  const std::string backup = old_backup.empty() ? cluster_.Snapshot() : old_backup;
-  StartAndStopSome();
-  ChangeAfterBackup();
+void Drill::PowerOffSome() {
   for (auto& [node, host] : hosts_.all()) {
     if (OneIn(4)) host.PowerOff();
     host.Repair();
   }
-  cluster_.RestoreAndHold(backup);
-  cluster_.AllowOverfullNodes();
+}
 
+void Drill::ExpectHold() {
+  cluster_.AllowOverfullNodes();
   std::set<uint64_t> matching;  // automation may move these
   std::set<uint64_t> unchanged;
   const GuestsOnHosts all = ListGuestsExcept(hosts_, {});
@@ -82,25 +79,49 @@ void Drill::HoldRestore(const std::string& old_backup) {
     ASSERT_EQ(ListGuestsExcept(hosts_, {}).size(), all.size()) << "a confirmed guest has stopped";
   }
   for (const uint64_t id : unchanged) EXPECT_FALSE(IsUnconfirmed(cluster_.table().vm(id))) << id;
+}
+
+void Drill::HoldRestore(const std::string& old_backup) {
+  StartAndStopSome();
+  const std::string backup = old_backup.empty() ? cluster_.Snapshot() : old_backup;
+  StartAndStopSome();
+  ChangeAfterBackup();
+  PowerOffSome();
+  cluster_.RestoreAndHold(backup);
+  ExpectHold();
   AcceptRecords();
 }
 
-void Drill::ForceQuorum() {
-  const std::string survivor = cluster_.Snapshot();
+void Drill::LoseHistory(absl::FunctionRef<void(const std::string& snapshot)> rewind) {
+  StartAndStopSome();
+  const std::string snapshot = cluster_.Snapshot();
   cluster_.Try(calls::Submit("lost"));
   StartAndStopSome();
+  ChangeAfterBackup();
   std::map<uint64_t, uint64_t> generations;
   for (const Vm& vm : ListVms()) generations[vm.id] = vm.status.generation;
   const VmId next_vm = cluster_.state().next_vm_id();
   const uint64_t last_id = cluster_.table().cluster().last_id();
 
-  cluster_.ForceQuorum(survivor);
-  cluster_.Settle();
+  rewind(snapshot);
+  ExpectHold();
   EXPECT_GE(cluster_.state().next_vm_id(), next_vm);
   for (const Vm& vm : ListVms())
     EXPECT_TRUE(vm.node.empty() || vm.status.generation > generations[vm.id]) << vm.name;
   for (const auto& [node, host] : hosts_.all()) EXPECT_GT(host.agent.incarnation, last_id) << node;
   AcceptRecords();
+}
+
+void Drill::ForceQuorum() {
+  LoseHistory([this](const std::string& survivor) {
+    PowerOffSome();
+    cluster_.ForceQuorum(survivor);
+  });
+}
+
+// No host reboots: until another agent has brought its evidence, it would follow the old orders.
+void Drill::PutBackOlderCopy() {
+  LoseHistory([this](const std::string& copy) { cluster_.StartCold(copy); });
 }
 
 }  // namespace blixard::scheduler::lifecycle

@@ -9,6 +9,7 @@
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/records.pb.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/store/cold_starts.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -63,15 +64,23 @@ void SimulatedHosts::Transfer(Host& host) {
   });
 }
 
-void SimulatedHosts::List(const std::string& name, Host::Agent& agent,
+void SimulatedHosts::List(const std::string& name, Host& host,
                           const PlacementStateMachine& replica) {
+  Host::Agent& agent = host.agent;
   replica.Read([&](const ClusterState& state, raft::LogIndex index) {
     if (index < agent.listed_at || (index == agent.listed_at && agent.assignments)) return;
     const NodeId node = state.ledger().fleet().Find(name);
-    if (!CheckIncarnation(state.lifecycle(), node, agent.incarnation).ok() ||
+    const bool is_lost = host.position && replica.level() >= 9 &&
+                         IsLostPosition(state.lifecycle(), index, *host.position);
+    if (is_lost || !CheckIncarnation(state.lifecycle(), node, agent.incarnation).ok() ||
         (state.lifecycle().node(node).checks_owner() && MustJoinAgain(state, node))) {
       agent = {};
       return;
+    }
+    if (host.sends_position) {
+      host.position = PositionOf(state.lifecycle(), index);
+      if (OwesColdStartReport(state.lifecycle(), state.lifecycle().node(node)))
+        agent.acknowledged.erase(0);
     }
     agent.listed_at = index;
     agent.assignments = ListAssignments(state, node);
@@ -176,6 +185,7 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
       body.set_join("");
       if (installed_.contains(name)) body.set_boot_id(host.boot_id);
       body.set_host_id(host.host_id);
+      if (host.position) *body.mutable_position() = *host.position;
       body.set_checks_owner(installed_.contains(name));
       AddStatus(name, body);
     });
@@ -213,6 +223,7 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
   agent.in_flight = states;
   return calls::Lifecycle(name, [&](calls::Body& body) {
     calls::Body::Report& report = *body.mutable_report();
+    if (host.position) *body.mutable_position() = *host.position;
     report.set_incarnation(agent.incarnation);
     report.set_sequence(sequence_ + 1);
     report.set_complete(is_healthy && !sends_unknown);
@@ -252,7 +263,7 @@ std::vector<std::string> SimulatedHosts::Step(const PlacementStateMachine& repli
     Transfer(host);
     if (host.is_connected && host.agent.incarnation != 0) {
       driver.Heartbeat(name, host.agent.incarnation, now).IgnoreError();
-      if (!Delays()) List(name, host.agent, replica);
+      if (!Delays()) List(name, host, replica);
     }
     if (const std::optional<Call> call = Delays() ? std::nullopt : Reconcile(name, host)) {
       host.agent.request = ++sequence_;

@@ -67,6 +67,8 @@ struct Host {
   std::string host_id{};  // that its agent joins with
   // By VM ID. The agent describes those without an assignment, and has a status for the others.
   std::map<uint64_t, stored::UnknownGuest> definitions{};
+  std::optional<stored::Position> position{};  // of its agent's last listing
+  bool sends_position = true;
 
   void PowerOff() {
     Host off = {.is_on = false, .boot_id = boot_id + 1, .host_id = host_id};
@@ -168,7 +170,7 @@ class SimulatedHosts {
   bool Stop(const GuestOnHost& guest);
   std::string CpuOf(const std::string& host) const;
   void Transfer(Host& host);
-  void List(const std::string& name, Host::Agent& agent, const PlacementStateMachine& replica);
+  void List(const std::string& name, Host& host, const PlacementStateMachine& replica);
   stored::VmState Execute(const std::string& name, Host& host, const Assignment& assignment);
   void AddStatus(const std::string& name, calls::Body& body);
   void CheckChangedVms(const ClusterState& state) const;

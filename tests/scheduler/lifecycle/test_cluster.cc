@@ -15,14 +15,15 @@
 namespace blixard::scheduler::lifecycle {
 
 TestCluster::TestCluster(SimulatedHosts& hosts, const std::string& snapshot,
-                         TransitionChecks transitions)
+                         TransitionChecks transitions, uint32_t level)
     : hosts_(hosts),
       planner_(
           machine_,
           {.clock = [this] { return now_; },
            .transitions = std::move(transitions),
            .unix_ms = [this] { return now_.time_since_epoch() / std::chrono::milliseconds(1); }}) {
-  machine_.SetLevel({.raft = 1, .state_machine = kNewestLevel});
+  machine_.SetLevel({.raft = 1, .state_machine = level});
+  planner_.set_cold_start(false);
   snapshot.empty() ? BeginTerm() : Restart(snapshot);
   client_id_ += machine_.applied_index().value;
   Try({.op = RequestOp::kDeleteVm, .name = "raises-the-level"});
@@ -45,7 +46,7 @@ void TestCluster::Commit(absl::string_view request) {
   CHECK_NE(state().last_conflict(), index);
   hosts_.OnCommitted(index, entry.view());
   automation_->OnApplied(entry.view());
-  CheckInvariants(state());
+  if (!table().cluster().has_pending_hold()) CheckInvariants(state());
   if (!allows_overfull_nodes_) CheckNoNodeIsOverfull(state());
   if (observer_) observer_();
 }
@@ -118,7 +119,14 @@ void TestCluster::BeginTerm() {
 
 void TestCluster::ForceQuorum(const std::string& snapshot) {
   term_.value += kForcedQuorumStep;
-  for (auto& [name, host] : hosts_.all()) host.agent.listed_at = {};  // the log index goes back
+  StartCold(snapshot);
+  // The service serves no assignment before the leader's first entry.
+  Do({.body = driver_->Poll(now_).value()});
+}
+
+void TestCluster::StartCold(const std::string& snapshot) {
+  for (auto& [name, host] : hosts_.all()) host.agent.listed_at = {};  // the log index may go back
+  planner_.set_cold_start(true);
   Restart(snapshot);
 }
 

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/leader/sandbox.h"
 #include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "tests/scheduler/lifecycle/simulated_automation.h"
@@ -34,7 +35,7 @@ class TestCluster : private raft::OutcomeSink {
 
   // `hosts` must outlive the cluster. Without a snapshot, the cluster starts empty.
   explicit TestCluster(SimulatedHosts& hosts, const std::string& snapshot = "",
-                       TransitionChecks transitions = {});
+                       TransitionChecks transitions = {}, uint32_t level = kNewestLevel);
 
   Reply Try(const Call& call);
   // CHECKs that the call succeeds, and returns the operation's ID.
@@ -62,6 +63,8 @@ class TestCluster : private raft::OutcomeSink {
   }
   // The only survivor has this state.
   void ForceQuorum(const std::string& snapshot);
+  // All replicas were down, and start with this state, which may be an older copy.
+  void StartCold(const std::string& snapshot);
   // How far each later restore advances the log index, which is 10 us per unit.
   void set_restore_gap(uint64_t indexes) { restore_gap_ = indexes; }
   // After a restore, a VM follows its guest even into the capacity of one that was deleted since.

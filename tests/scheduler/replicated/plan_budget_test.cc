@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -12,6 +14,7 @@
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/format/vm_batch.h"
 #include "scheduler/replicated/leader/placement_planner.h"
+#include "tests/scheduler/lifecycle/calls.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -92,6 +95,103 @@ TEST_F(PlanBudgetTest, CancellationLastsUntilTheTermEnds) {
   planner_.EndTerm();
   planner_.BeginTerm(raft::Term{1});
   EXPECT_EQ(Place(4), std::vector(4, kOk));
+}
+
+// Nodes of 4 and 3 vCPUs. The leader pauses for the whole limit at one reading of its clock.
+class PausedLeader : public raft::OutcomeSink {
+ public:
+  PausedLeader() {
+    planner_.BeginTerm(raft::Term{1});
+    Commit(lifecycle::calls::AddNode({.name = "a", .capacity = lifecycle::Size(4)}));
+    Commit(lifecycle::calls::AddNode({.name = "b", .capacity = lifecycle::Size(3)}));
+  }
+
+  OutcomeCode Commit(const lifecycle::Call& call, int pause_at = -1) {
+    readings_until_pause_ = pause_at;
+    memory::Buffer payload = memory::BufferPool::Default().Acquire(512 << 10).value();
+    planner_.Plan(++index_, {call.Encode({.client_id = 1, .sequence = index_.value})}, payload);
+    machine_.Apply({.term = raft::Term{1}, .index = index_}, payload.view(), *this);
+    return code_;
+  }
+  size_t vms() const { return machine_.Summary().vms; }
+  const std::string& details() const { return details_; }
+
+ private:
+  static constexpr std::chrono::seconds kLimit{2};
+
+  void Set(size_t /*position*/, absl::string_view outcome) override {
+    code_ = DecodeOutcome(outcome.substr(0, kOutcomeBytes)).value().code;
+    details_ = std::string(outcome.substr(kOutcomeBytes));
+  }
+  raft::LogClock::TimePoint ReadClock() {
+    return readings_until_pause_-- == 0 ? now_ += kLimit : now_;
+  }
+
+  int readings_until_pause_ = -1;
+  raft::LogClock::TimePoint now_;
+  PlacementStateMachine machine_{{}};
+  PlacementPlanner planner_{machine_,
+                            {.clock = [this] { return ReadClock(); }, .time_limit = kLimit}};
+  raft::LogIndex index_;
+  OutcomeCode code_ = kOk;
+  std::string details_;
+};
+
+constexpr int kPauses = 12;
+
+// It fits only in another order.
+std::string TightGang() {
+  std::string batch;
+  VmBatchWriter writer(3, 3, batch);
+  for (const auto& [name, vcpus] : {std::pair("x", 2U), {"y", 2U}, {"z", 3U}})
+    writer.Add({.name = name, .resources = lifecycle::Size(vcpus)});
+  return batch;
+}
+
+lifecycle::Call SubmitTightGang(bool waits) {
+  return lifecycle::calls::Lifecycle("x", [&](lifecycle::calls::Body& body) {
+    body.mutable_submit()->set_batch(TightGang());
+    body.mutable_submit()->set_wait(waits);
+  });
+}
+
+TEST(PausedLeaderTest, RequestThatFitsSucceedsOrMayBeRetried) {
+  for (const lifecycle::Call& call :
+       {lifecycle::calls::Reserve(7, {.wait_seconds = 60}), SubmitTightGang(/*waits=*/false)}) {
+    std::set<OutcomeCode> codes;
+    for (int pause_at = 0; pause_at < kPauses; ++pause_at) {
+      PausedLeader leader;
+      const OutcomeCode code = leader.Commit(call, pause_at);
+      codes.insert(code);
+      if (code == kOk) continue;
+      EXPECT_THAT(leader.details(), ::testing::HasSubstr("ran out of time"));
+      EXPECT_EQ(leader.Commit(call), kOk);
+    }
+    EXPECT_THAT(codes, ElementsAre(kOk, kBusy));
+  }
+}
+
+TEST(PausedLeaderTest, NoVmOfABatchThatFitsIsSaidNotToFit) {
+  for (int pause_at = 0; pause_at < kPauses; ++pause_at) {
+    PausedLeader leader;
+    EXPECT_EQ(
+        leader.Commit({.op = RequestOp::kPlaceVms, .name = "", .body = TightGang()}, pause_at),
+        kOk);
+    const BatchResults results(leader.details());
+    for (size_t i = 0; i < results.size(); ++i)
+      EXPECT_EQ(results.at(i).code, leader.vms() == 0 ? kConflict : kOk) << pause_at;
+  }
+}
+
+TEST(PausedLeaderTest, QueuedGangIsPlacedInTheNextPass) {
+  const lifecycle::Call pass = lifecycle::calls::Lifecycle(
+      "cluster", [](lifecycle::calls::Body& body) { body.mutable_reconcile(); });
+  for (int pause_at = 0; pause_at < kPauses; ++pause_at) {
+    PausedLeader leader;
+    ASSERT_EQ(leader.Commit(SubmitTightGang(/*waits=*/true), pause_at), kOk);
+    leader.Commit(pass);
+    EXPECT_EQ(leader.vms(), 3U) << pause_at;
+  }
 }
 
 }  // namespace

@@ -288,26 +288,28 @@ class Event(_message.Message):
     def __init__(self, *, id: _Optional[int] = ..., unix_ms: _Optional[int] = ..., kind: _Optional[_Union[Event.Kind, str]] = ..., cause: _Optional[_Union[Event.Cause, str]] = ..., operation: _Optional[int] = ..., tenant: _Optional[str] = ..., vm: _Optional[str] = ..., vm_id: _Optional[int] = ..., node: _Optional[str] = ..., target: _Optional[str] = ..., message: _Optional[str] = ...) -> None: ...
 
 class FenceNodeRequest(_message.Message):
-    __slots__ = ["dry_run", "incarnation", "name", "precondition", "request_id"]
+    __slots__ = ["dry_run", "force", "incarnation", "name", "precondition", "request_id"]
     dry_run: bool
+    force: bool
     incarnation: int
     name: str
     precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., incarnation: _Optional[int] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., incarnation: _Optional[int] = ..., force: bool = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class FenceNodesRequest(_message.Message):
-    __slots__ = ["dry_run", "nodes", "preconditions", "request_id"]
+    __slots__ = ["dry_run", "force", "nodes", "preconditions", "request_id"]
     class Node(_message.Message):
         __slots__ = ["incarnation", "name"]
         incarnation: int
         name: str
         def __init__(self, *, name: _Optional[str] = ..., incarnation: _Optional[int] = ...) -> None: ...
     dry_run: bool
+    force: bool
     nodes: _containers.RepeatedCompositeFieldContainer[FenceNodesRequest.Node]
     preconditions: _containers.RepeatedCompositeFieldContainer[_placement_pb2.Precondition]
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., nodes: _Optional[_Iterable[_Union[FenceNodesRequest.Node, _Mapping]]] = ..., preconditions: _Optional[_Iterable[_Union[_placement_pb2.Precondition, _Mapping]]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., nodes: _Optional[_Iterable[_Union[FenceNodesRequest.Node, _Mapping]]] = ..., force: bool = ..., preconditions: _Optional[_Iterable[_Union[_placement_pb2.Precondition, _Mapping]]] = ...) -> None: ...
 
 class ForgetDisksRequest(_message.Message):
     __slots__ = ["dry_run", "request_id", "tenant", "vm_id"]
@@ -338,9 +340,10 @@ class GetHeartbeatRequest(_message.Message):
     def __init__(self, *, node: _Optional[str] = ...) -> None: ...
 
 class GetHeartbeatResponse(_message.Message):
-    __slots__ = ["age_ms"]
+    __slots__ = ["age_ms", "sign_of_life"]
     age_ms: int
-    def __init__(self, *, age_ms: _Optional[int] = ...) -> None: ...
+    sign_of_life: str
+    def __init__(self, *, age_ms: _Optional[int] = ..., sign_of_life: _Optional[str] = ...) -> None: ...
 
 class GetOperationRequest(_message.Message):
     __slots__ = ["consistency", "id", "tenant"]
@@ -435,7 +438,7 @@ class InheritOwnersRequest(_message.Message):
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., owner_ids: _Optional[_Iterable[str]] = ..., remove: bool = ...) -> None: ...
 
 class JoinNodeRequest(_message.Message):
-    __slots__ = ["boot_id", "checks_owner", "former_incarnation", "former_registration", "hardware_ids", "host", "host_id", "migration_address", "node", "request_id"]
+    __slots__ = ["boot_id", "checks_owner", "former_incarnation", "former_registration", "hardware_ids", "host", "host_id", "migration_address", "node", "position", "request_id"]
     boot_id: int
     checks_owner: bool
     former_incarnation: int
@@ -445,8 +448,9 @@ class JoinNodeRequest(_message.Message):
     host_id: str
     migration_address: str
     node: str
+    position: bytes
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., migration_address: _Optional[str] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ..., boot_id: _Optional[int] = ..., host_id: _Optional[str] = ..., checks_owner: bool = ..., hardware_ids: _Optional[_Iterable[int]] = ..., former_incarnation: _Optional[int] = ..., former_registration: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., migration_address: _Optional[str] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ..., boot_id: _Optional[int] = ..., host_id: _Optional[str] = ..., checks_owner: bool = ..., hardware_ids: _Optional[_Iterable[int]] = ..., former_incarnation: _Optional[int] = ..., former_registration: _Optional[int] = ..., position: _Optional[bytes] = ...) -> None: ...
 
 class JoinNodeResponse(_message.Message):
     __slots__ = ["incarnation", "lease_seconds", "register_again", "registration"]
@@ -457,26 +461,29 @@ class JoinNodeResponse(_message.Message):
     def __init__(self, *, incarnation: _Optional[int] = ..., lease_seconds: _Optional[int] = ..., registration: _Optional[int] = ..., register_again: bool = ...) -> None: ...
 
 class ListAssignmentsRequest(_message.Message):
-    __slots__ = ["incarnation", "known_version", "node", "wait_seconds"]
+    __slots__ = ["incarnation", "known_version", "node", "position", "wait_seconds"]
     incarnation: int
     known_version: int
     node: str
+    position: bytes
     wait_seconds: int
-    def __init__(self, *, node: _Optional[str] = ..., incarnation: _Optional[int] = ..., known_version: _Optional[int] = ..., wait_seconds: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, node: _Optional[str] = ..., incarnation: _Optional[int] = ..., known_version: _Optional[int] = ..., wait_seconds: _Optional[int] = ..., position: _Optional[bytes] = ...) -> None: ...
 
 class ListAssignmentsResponse(_message.Message):
-    __slots__ = ["applied_index", "assignments", "inherited_owner_ids", "join_again", "load_interval_seconds", "owner_id", "records_low_space", "records_status", "unchanged", "version"]
+    __slots__ = ["applied_index", "assignments", "inherited_owner_ids", "join_again", "load_interval_seconds", "owner_id", "position", "records_low_space", "records_status", "report_again", "unchanged", "version"]
     applied_index: int
     assignments: _containers.RepeatedCompositeFieldContainer[Assignment]
     inherited_owner_ids: _containers.RepeatedScalarFieldContainer[str]
     join_again: bool
     load_interval_seconds: int
     owner_id: str
+    position: bytes
     records_low_space: bool
     records_status: bool
+    report_again: bool
     unchanged: bool
     version: int
-    def __init__(self, *, applied_index: _Optional[int] = ..., version: _Optional[int] = ..., unchanged: bool = ..., assignments: _Optional[_Iterable[_Union[Assignment, _Mapping]]] = ..., records_status: bool = ..., load_interval_seconds: _Optional[int] = ..., owner_id: _Optional[str] = ..., inherited_owner_ids: _Optional[_Iterable[str]] = ..., join_again: bool = ..., records_low_space: bool = ...) -> None: ...
+    def __init__(self, *, applied_index: _Optional[int] = ..., version: _Optional[int] = ..., unchanged: bool = ..., assignments: _Optional[_Iterable[_Union[Assignment, _Mapping]]] = ..., records_status: bool = ..., load_interval_seconds: _Optional[int] = ..., owner_id: _Optional[str] = ..., inherited_owner_ids: _Optional[_Iterable[str]] = ..., join_again: bool = ..., records_low_space: bool = ..., position: _Optional[bytes] = ..., report_again: bool = ...) -> None: ...
 
 class ListDisksRequest(_message.Message):
     __slots__ = ["consistency", "page_token", "states", "tenant", "vm_id"]
@@ -905,17 +912,18 @@ class ReportGuestLoadRequest(_message.Message):
     def __init__(self, *, node: _Optional[str] = ..., incarnation: _Optional[int] = ..., vms: _Optional[_Iterable[_Union[LoadSamples, _Mapping]]] = ..., interval_seconds: _Optional[int] = ...) -> None: ...
 
 class ReportGuestsRequest(_message.Message):
-    __slots__ = ["complete", "guests", "host", "incarnation", "node", "request_id", "sequence", "unknown_guests", "unknown_vms"]
+    __slots__ = ["complete", "guests", "host", "incarnation", "node", "position", "request_id", "sequence", "unknown_guests", "unknown_vms"]
     complete: bool
     guests: _containers.RepeatedCompositeFieldContainer[GuestReport]
     host: _placement_pb2.HostStatus
     incarnation: int
     node: str
+    position: bytes
     request_id: _placement_pb2.RequestId
     sequence: int
     unknown_guests: _containers.RepeatedCompositeFieldContainer[_placement_pb2.UnknownGuest]
     unknown_vms: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., incarnation: _Optional[int] = ..., sequence: _Optional[int] = ..., guests: _Optional[_Iterable[_Union[GuestReport, _Mapping]]] = ..., complete: bool = ..., unknown_vms: _Optional[_Iterable[int]] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ..., unknown_guests: _Optional[_Iterable[_Union[_placement_pb2.UnknownGuest, _Mapping]]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., incarnation: _Optional[int] = ..., sequence: _Optional[int] = ..., guests: _Optional[_Iterable[_Union[GuestReport, _Mapping]]] = ..., complete: bool = ..., unknown_vms: _Optional[_Iterable[int]] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ..., unknown_guests: _Optional[_Iterable[_Union[_placement_pb2.UnknownGuest, _Mapping]]] = ..., position: _Optional[bytes] = ...) -> None: ...
 
 class ReportGuestsResponse(_message.Message):
     __slots__ = []

@@ -94,6 +94,7 @@ Result Reserve(Editor& editor, const stored::LifecycleRequest::Reserve& request)
   std::vector<stored::Hold> slots = PlanSlots(editor, shape, request.count(), &filter);
   if (plugins.has_failed()) return Refuse(OutcomeCode::kPluginFailed, plugins.status().message());
   if (slots.size() < request.count()) {
+    if (editor.context().is_cancelled()) return RefuseOutOfTime();
     return Refuse(OutcomeCode::kUnsuitable, "cannot reserve capacity: only ", slots.size(), " of ",
                   request.count(), " slots fit", filter);
   }

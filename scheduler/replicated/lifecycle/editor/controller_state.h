@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -22,6 +23,7 @@
 #include "scheduler/replicated/lifecycle/editor/held_room.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/lifecycle/editor/pending_queue.h"
+#include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "scheduler/replicated/planned/planned_state.h"
 #include "scheduler/replicated/store/node_failures.h"
 
@@ -141,11 +143,12 @@ class ControllerState {
   VmIndexes indexes;
   UnfitRows unfit_rows;
   HeldRoom held_room;
-  std::optional<std::vector<uint64_t>> unmaintained_rows;  // see FindUnmaintainedRows
-  std::map<uint64_t, Evacuation> evacuations;              // by operation
-  std::map<uint64_t, std::vector<uint64_t>> stalled_rows;  // by request: had overdue victims
-  raft::Term term;                                         // in which leases count
-  std::set<uint64_t> only_operations;                      // in a dry run, which advances no others
+  std::optional<std::deque<AdaptedRecord>> unheld_records;  // what remains of a pending hold
+  std::optional<std::vector<uint64_t>> unmaintained_rows;   // see FindUnmaintainedRows
+  std::map<uint64_t, Evacuation> evacuations;               // by operation
+  std::map<uint64_t, std::vector<uint64_t>> stalled_rows;   // by request: had overdue victims
+  raft::Term term;                                          // in which leases count
+  std::set<uint64_t> only_operations;  // in a dry run, which advances no others
   // For ReservationLoan. An enclosing transaction may still roll these back after the loan is gone.
   std::array<uint32_t, kMaxReservedSlots> slot_marks{};
 

@@ -69,6 +69,11 @@ Result RefuseForNow(const Parts&... message) {
       .code = OutcomeCode::kUnsuitable, .message = absl::StrCat(message...), .retry_seconds = 5};
 }
 
+// For a search that CommandContext::is_cancelled has ended, and that so says nothing about room.
+inline Result RefuseOutOfTime() {
+  return Refuse(OutcomeCode::kBusy, "the leader ran out of time while planning it");
+}
+
 inline constexpr absl::string_view kInvalidTransition =
     "an internal check refused a change of a VM's state; see the leader's log";
 
@@ -186,6 +191,8 @@ class Editor {
   // Returns the value for VmRecord::cpu. The caller must store a VM with it.
   uint64_t InternCpu(const std::string& features);
   void Erase(RecordKind kind, uint64_t id);
+  // Checks no transition, and records no event. Only a hold (restore.h) calls it directly.
+  void Store(stored::Record record);
   // Replaces or erases a hold that the caller has released from the ledger.
   void PutReleased(uint64_t id, const std::optional<stored::Hold>& hold);
 
@@ -194,6 +201,8 @@ class Editor {
   // The caller stores the guest's record afterwards.
   void MoveVm(PlacedVmRecord& guest, const Holding& to);
   void RemoveVm(const PlacedVmRecord& guest);
+  // Gives a VM that no host has heard of the next ID, with the record `guest.record`.
+  void RenumberVm(const PlacedVmRecord& guest, const NewVm& vm);
 
   // The decoded needs of a new VM, with the storage pool that it joins.
   SharedNeeds NeedsInPool(const NewVm& vm) const;
@@ -210,6 +219,7 @@ class Editor {
   void Log(RecordKind kind, uint64_t id, SharedRecord record);
   void Log(const PlacedVmRecord& guest, stored::Vm& record);
   void UpdateDisks(const PlacedVmRecord& guest);
+  void EndQuotaCharges(NodeId node);
   void StoreEvents();
   uint32_t NumberOf(absl::string_view text);
 

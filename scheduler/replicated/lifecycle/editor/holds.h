@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "absl/strings/string_view.h"
 #include "scheduler/replicated/lifecycle/editor/editor.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -26,6 +27,9 @@ void Terminate(Editor& editor, const PlacedVmRecord& guest, const Holding& from,
 
 // Returns the ID of the TERMINATING hold for the VM on the node, or 0.
 uint64_t FindTermination(const Editor& editor, uint64_t vm, NodeId node);
+
+// A clause for a refusal by the tenant's quota; empty unless deleted VMs still count toward it.
+absl::string_view NoteChargedDeletions(const Editor& editor, absl::string_view tenant);
 
 // Gives the VM a new node without a migration, and terminates the old copy. The caller then
 // reassigns the VM and stores its record.

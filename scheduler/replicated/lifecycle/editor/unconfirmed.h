@@ -1,4 +1,4 @@
-// The gate of a held restore. Every VM and node with an agent begins unconfirmed, and the cluster
+// The gate of a hold. Every VM and node with an agent begins unconfirmed, and the cluster
 // starts, stops, moves and fences nothing that is. Agents only observe such a VM, so its `observed`
 // state follows their reports. A report that matches the record confirms it; anything else waits
 // for an operator. Nothing here infers what has happened since the backup.

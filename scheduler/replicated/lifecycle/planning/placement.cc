@@ -53,6 +53,10 @@ BatchEnd VmBatch::Place(const BatchSize& size) {
   is_single_ = size.vms == 1;
   const BatchEnd end = PlanBatch(editor_.state().engine(), size, *this);
   loan_.Settle();
+  if (end == BatchEnd::kGaveUp && IsCancelled()) {
+    Restart();  // drops the refusals of the first attempt
+    has_deferred_ = ran_out_of_time_ = true;
+  }
   return end != BatchEnd::kCommitted && has_deferred_ ? BatchEnd::kDeferred : end;
 }
 

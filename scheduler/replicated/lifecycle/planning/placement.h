@@ -45,6 +45,8 @@ class VmBatch : private Batch {
 
   // Books the VMs that fit, or none if those are fewer than `size.at_least`. Call it once.
   BatchEnd Place(const BatchSize& size);
+  // Whether Place has returned kDeferred, and no refusal, because the entry's time was up.
+  bool ran_out_of_time() const { return ran_out_of_time_; }
 
  protected:
   // Returns nullopt if the subclass itself has rejected the next VM.
@@ -74,6 +76,7 @@ class VmBatch : private Batch {
   ReservationLoan loan_;
   size_t position_ = 0;
   bool has_deferred_ = false;
+  bool ran_out_of_time_ = false;
   bool is_single_ = false;
   NewVm vm_;
   std::optional<DecodedVm> spec_;
