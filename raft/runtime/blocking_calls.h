@@ -4,9 +4,7 @@
 // of an rpc::MultiRaft, they fail with kFailedPrecondition where waiting could stop all groups.
 //
 // In steady state, ProposeAndWait and AwaitReadable allocate only for an error, a request above
-// 32 KiB, or an outcome that does not fit a short std::string. Once more than four threads wait at
-// a time, the process may get one more thread, which wakes them in place of the protocol. It never
-// ends, so the process must neither end `main` with pthread_exit nor unload this code.
+// 32 KiB, or an outcome that does not fit a short std::string.
 #ifndef BLIXARD_RAFT_RUNTIME_BLOCKING_CALLS_H_
 #define BLIXARD_RAFT_RUNTIME_BLOCKING_CALLS_H_
 

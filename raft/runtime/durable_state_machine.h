@@ -65,8 +65,8 @@ class DurableStateMachine : public StateMachine {
   virtual absl::StatusOr<std::string> ReadOutcomes(LogIndex index) = 0;
 
   // Makes all transactions so far durable, also those of an earlier process, and deletes the
-  // outcomes up to and including `prune_through`. Called before each snapshot is written, on
-  // another thread, concurrently with the other methods and with open views.
+  // outcomes up to and including `prune_through`. Called before each checkpoint is written, on
+  // another thread, concurrently with the other methods and with a copy's WriteTo.
   virtual absl::Status Sync(LogIndex prune_through) = 0;
 
   // As StateMachine::Freeze, for a full snapshot. The view omits the last entry and the outcomes,

@@ -25,6 +25,8 @@ inline constexpr std::array kProposalLimits = {
 inline constexpr std::array kMessageLimits = {
     memory::PoolLimit{.holder = "waiting in the inbox", .objects = kMaxQueuedMessages},
     memory::PoolLimit{.holder = "taken from it for one round", .objects = kMaxQueuedMessages},
+    // These are never sent again, so there is room for all proposals of one peer's pool.
+    memory::PoolLimit{.holder = "forwarded proposals and outcomes", .objects = 65'536},
     memory::PoolLimit{.holder = "being decoded, or of other replicas in the process",
                       .objects = 8'192}};
 inline constexpr std::array kBatchLimits = {

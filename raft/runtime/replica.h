@@ -46,8 +46,8 @@ struct ReplicaParts {
 // What comes alone is written and applied by the first, or by whoever brought it (CarryOut),
 // because waking the others would cost it more than the work. All methods may be called from any
 // thread. ReplicaConfig::async_tasks and async_planning turn that shortcut off, and add a thread
-// each. In rpc::MultiRaft, all these run on shared pools. Otherwise, a leader's apply thread may
-// run the protocol between two applies.
+// each, and so does the first copy of a database. In rpc::MultiRaft, all these run on shared pools.
+// Otherwise, a leader's apply thread may run the protocol between two applies.
 class Replica : public MessageReceiver {
  public:
   // `recovered` is what `parts.storage` held. `on_failure` is called once, from the replica's own

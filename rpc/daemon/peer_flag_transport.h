@@ -39,6 +39,9 @@ class PeerFlagTransport final : public raft::Transport {
   std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const override {
     return transport_.snapshot_backlog(peer);
   }
+  raft::ForwardBacklog forward_backlog(raft::ReplicaId peer) const override {
+    return transport_.forward_backlog(peer);
+  }
   void SetMembers(const raft::Configuration& members) override;
   std::vector<raft::ReplicaId> ListConfiguredPeers() const override {
     return transport_.ListConfiguredPeers();

@@ -1,4 +1,4 @@
-// Many Raft groups in one process, on a fixed number of threads (docs/multi_raft.md).
+// Many Raft groups in one process, on shared pools of threads (docs/multi_raft.md).
 #ifndef BLIXARD_RPC_TRANSPORT_MULTI_RAFT_H_
 #define BLIXARD_RPC_TRANSPORT_MULTI_RAFT_H_
 

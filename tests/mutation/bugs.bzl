@@ -1530,6 +1530,18 @@ BUGS = [
         ],
     ),
     _bug(
+        "kD7TransferKeepsNoLog",
+        "deleting a copy releases the log that its transfer needs",
+        tests = ["DatabaseCopyTest.OneCopySufficesIfTheMembersChangeWhileItIsWritten"],
+        edits = [
+            (
+                "raft/runtime:snapshots/database_copy.cc",
+                "lagging_.OnStarted({.meta = file_->meta(),",
+                "if (!BUG) lagging_.OnStarted({.meta = file_->meta(),",
+            ),
+        ],
+    ),
+    _bug(
         "kD7ReusesAcrossChange",
         "an older copy is sent although the members have changed since",
         tests = ["DatabaseCopyTest.VoterThatIsAddedAgainGetsNoCopyFromBeforeItsRemoval"],

@@ -20,7 +20,8 @@ namespace blixard::raft {
 namespace {
 
 // Their heartbeats, which wait for a tick, must leave enough of the process's messages.
-constexpr size_t kMaxGroups = kMaxLiveMessages / 4;
+constexpr size_t kMaxGroups = 4096;
+static_assert(kMaxGroups <= kMaxLiveMessages / 4);
 
 // A running replica that cannot open its next file has to wait, so the newcomer fails instead.
 // Descriptors are allocated from the bottom, so the free ones are quickly found from the top.

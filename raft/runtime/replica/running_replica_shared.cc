@@ -10,7 +10,8 @@ namespace blixard::raft {
 void RunningReplica::StartShared() {
   log_account_.emplace(shared_->log_budget);
   apply_lane_.RunSlowTasksOn(shared_->restores, [](const std::unique_ptr<ApplyTask>& task) {
-    return task->restore.has_value();
+    // A group's beginning has no data.
+    return task->restore.has_value() && task->restore->last.index > LogIndex{0};
   });
   // Ending waits for the other stages, which a protocol worker must not do.
   failure_job_.emplace(&shared_->background, [this] { FinishShared(); });

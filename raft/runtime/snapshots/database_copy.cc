@@ -93,6 +93,8 @@ void DatabaseCopy::OfferFile(const NodeStatus& status) {
       tasks_.push_back(
           {.kind = SnapshotTask::Kind::kResume, .message = peer.snapshot, .copy = file_});
       peer.is_blocked = false;
+      // The transfer says so too, but only after DeleteFile has released the log.
+      lagging_.OnStarted({.meta = file_->meta(), .message = peer.snapshot});
     } else {
       serves_all = false;
     }

@@ -96,6 +96,18 @@ TEST_F(DatabaseCopyTest, LogLeavesMemoryDuringACopyAndOneCopySuffices) {
   EXPECT_EQ(group_.Status(1).kept_log_bytes, 0U);
 }
 
+TEST_F(DatabaseCopyTest, OneCopySufficesIfTheMembersChangeWhileItIsWritten) {
+  leader_.holds_copies = true;
+  group_.Start(3);
+  ASSERT_TRUE(group_.TickUntil([&] { return leader_.database.frozen == 1; }));
+  group_.Change({.type = MemberChangeType::kAddLearner, .id = ReplicaId{4}});
+  group_.Write(100);
+  leader_.holds_copies = false;
+  EXPECT_TRUE(group_.CatchesUp(3));
+  EXPECT_EQ(leader_.database.frozen, 1);
+  EXPECT_EQ(group_.CountSnapshots(3), 1U);
+}
+
 TEST_F(DatabaseCopyTest, BrokenTransferReusesItsCopyAndIsFedAtOnce) {
   BreakTransfer();
   group_.Start(3);

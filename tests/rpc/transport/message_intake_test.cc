@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include <array>
+#include <cstddef>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "raft/core/message.h"
 #include "raft/core/message_codec.h"
 #include "raft/runtime/message_receiver.h"
+#include "raft/runtime/pool_budgets.h"
 #include "raft/runtime/replica.h"
 #include "rpc/net/tcp_socket.h"
 #include "rpc/transport/tcp_stream.h"
@@ -53,6 +55,25 @@ TEST(MessageIntakeTest, EveryMessageIsHandedOver) {
   EXPECT_EQ(replica.received, 2);
   EXPECT_EQ(replica.carried_out, 1);
   EXPECT_EQ(replica.dropped, 0);
+}
+
+// A follower with many groups can forward all proposals of its pool at once, and none is sent
+// again.
+TEST(MessageIntakeTest, TakesAsManyNotesAsAProcessHasProposals) {
+  class Busy final : public Counting {
+   public:
+    void Receive(memory::Pooled<raft::Message> message) override {
+      queued_.push_back(std::move(message));
+    }
+
+   private:
+    std::vector<memory::Pooled<raft::Message>> queued_;
+  } replicas;
+  std::string bytes;
+  for (size_t i = 0; i < raft::kProposalBudget.Total(); ++i)
+    raft::EncodeMessage(raft::Message{}, bytes);
+  EXPECT_TRUE(MessageIntake(replicas, MessageIntake::Thread::kNotLent).Take(bytes).ok());
+  EXPECT_EQ(replicas.dropped, 0);
 }
 
 TEST(MessageIntakeTest, BatchesThatArriveTogetherOverTcpAreCarriedOutTogether) {

@@ -143,6 +143,19 @@ TEST_F(MultiRaftCheckpointTest, RestoresStopNoOtherGroupsWrites) {
   ExpectNewMembersCatchUp();
 }
 
+TEST_F(MultiRaftCheckpointTest, RestoresDelayNoNewMemberThatNeedsNoSnapshot) {
+  BlockScansOf(2);
+  config_.snapshot_entries = 1'000'000;
+  for (const uint64_t host : {1, 2}) ASSERT_EQ(Open(host, 1), absl::OkStatus());
+  WriteTo(1);
+  ASSERT_EQ(raft::ChangeMembersAndWait(*At(1, raft::ClusterId{1}),
+                                       {.changes = {{kAddLearner, raft::ReplicaId{2}}}}),
+            absl::OkStatus());
+  Await([&] { return DatabaseOf(2, 1).count() == DatabaseOf(1, 1).count(); });
+  EXPECT_EQ(scans_, 1);
+  ExpectNewMembersCatchUp();
+}
+
 TEST_F(MultiRaftCheckpointTest, FoundedGroupGetsANewMemberBesideTheFormerOne) {
   StartAll(2);
   config_.checkpoints = true;
