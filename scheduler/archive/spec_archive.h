@@ -20,6 +20,7 @@
 #include "scheduler/model/labels.h"
 #include "scheduler/model/node_spec.h"
 #include "scheduler/model/pool_spec.h"
+#include "scheduler/model/spare_elements.h"
 #include "scheduler/model/vm_spec.h"
 #include "scheduler/state/groups.h"
 #include "scheduler/state/tenants.h"
@@ -101,7 +102,9 @@ class Reader {
   template <class T>
   using Of = T&;
 
-  explicit Reader(absl::string_view bytes) : in_(bytes) {}
+  // With `spare`, it also reuses the elements that an earlier value had.
+  explicit Reader(absl::string_view bytes, internal::SpareElements* spare = nullptr)
+      : in_(bytes), spare_(spare) {}
 
   template <class T>
   void operator()(T& value) {
@@ -148,7 +151,16 @@ class Reader {
   bool IsDone() const { return in_.ok() && in_.remaining() == 0 && !is_bad_; }
 
  private:
-  static void Clear(auto&... fields) { ((fields = {}), ...); }
+  void Clear(auto&... fields) { (ClearField(fields), ...); }
+  void ClearField(auto& field) { field = {}; }
+  template <class Item>
+  void ClearField(std::vector<Item>& items) {
+    Resize(items, 0);
+  }
+  template <class Item>
+  void Resize(std::vector<Item>& items, size_t size) {
+    spare_ != nullptr ? spare_->ResizeForOverwrite(items, size) : items.resize(size);
+  }
 
   void Get(size_t length, std::string& text) {
     const absl::string_view bytes = in_.GetView(length, "text");
@@ -159,9 +171,10 @@ class Reader {
   void Get(size_t count, std::vector<Item>& items) {
     size_t size = 0;
     for (; size < count && in_.ok(); ++size) {
-      (*this)(size < items.size() ? items[size] : items.emplace_back());
+      if (size == items.size()) Resize(items, size + 1);
+      (*this)(items[size]);
     }
-    items.resize(size);
+    Resize(items, size);
   }
 
   bool GetFlag() {
@@ -171,6 +184,7 @@ class Reader {
   }
 
   memory::ByteReader in_;
+  internal::SpareElements* spare_;
   bool is_bad_ = false;
 };
 

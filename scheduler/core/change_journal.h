@@ -15,6 +15,7 @@
 #include "scheduler/core/scheduler.h"
 #include "scheduler/core/stored_values.h"
 #include "scheduler/model/load.h"
+#include "scheduler/model/spare_elements.h"
 #include "scheduler/model/types.h"
 #include "scheduler/state/fleet.h"
 #include "scheduler/state/pooled_name.h"
@@ -101,6 +102,7 @@ struct ChangeJournal {
   Scheduler::VmRecord to_book;
   Scheduler::VmRecord reported_before;
   Scheduler::VmRecord reported_after;
+  SpareElements spare;  // of those four
 };
 
 }  // namespace blixard::scheduler::internal

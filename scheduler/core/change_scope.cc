@@ -30,7 +30,7 @@ PooledName Scheduler::Parts::AppendImage(const ObjectKey& key, std::string& out)
   };
   if (key.type == Type::kRecord) {
     if (!IsTaken(key.slot)) return {};
-    ReadRecord(key.slot, changes.to_encode);
+    ReadRecord(key.slot, changes.to_encode, &changes.spare);
     append(changes.to_encode);
     return cpu_features.Share(key.slot);
   }

@@ -47,10 +47,11 @@ void ClearJournal(ChangeJournal& journal) {
 }
 
 // Returns null if the VM does not exist in this image.
-const Scheduler::VmRecord* DecodeVmImage(internal::ObjectImage image, Scheduler::VmRecord& record) {
+const Scheduler::VmRecord* DecodeVmImage(internal::ObjectImage image, Scheduler::VmRecord& record,
+                                         internal::SpareElements& spare) {
   if (image.value.empty()) return nullptr;
   auto features = std::move(record.options.cpu_features);  // decoding would destroy their strings
-  CHECK_EQ(Decode(image.value, record), absl::OkStatus());
+  CHECK_EQ(stored_values::Consume(image.value, record, &spare), absl::OkStatus());
   SplitCpuFeaturesInto(image.cpu_features, features);
   record.options.cpu_features = std::move(features);
   return &record;
@@ -112,7 +113,7 @@ class Scheduler::Parts::ChangeApplier {
 
   absl::Status DecodeAndPut(auto&& value) {
     absl::string_view in = change_.value;
-    const absl::Status read = stored_values::Consume(in, value);
+    const absl::Status read = stored_values::Consume(in, value, &parts_.changes.spare);
     return read.ok() ? Put(value) : read;
   }
 
@@ -266,8 +267,8 @@ void Scheduler::Recording::Commit(std::optional<OnVm> on_vm) {
   for (size_t i = first; on_vm && i < first_entry_; ++i) {
     const ChangeJournal::Entry& entry = journal.entries[i];
     if (entry.type != Type::kRecord) continue;
-    (*on_vm)(DecodeVmImage(journal.ImageBefore(entry), journal.reported_before),
-             DecodeVmImage(journal.ImageAfter(entry), journal.reported_after));
+    (*on_vm)(DecodeVmImage(journal.ImageBefore(entry), journal.reported_before, journal.spare),
+             DecodeVmImage(journal.ImageAfter(entry), journal.reported_after, journal.spare));
   }
   if (depth_ > 1) return;  // an outer recording can still roll the changes back
   ClearJournal(journal);

@@ -367,7 +367,8 @@ struct Scheduler::Parts : internal::VmRecords {
   GroupSpec DescribeGroup(GroupTable::GroupId id) const;  // defined in scheduler_fleet.cc
 
   // Defined in scheduler_records.cc.
-  void ReadRecord(uint32_t slot, VmRecord& record) const;  // leaves its CPU features as they are
+  void ReadRecord(uint32_t slot, VmRecord& record,
+                  internal::SpareElements* spare) const;  // leaves its CPU features as they are
   // Validates the names. It is fastest if they are those of `node`, which may be kNoNode.
   absl::StatusOr<PooledName> InternCpuFeatures(absl::Span<const std::string> names, NodeId node);
   // As Restore, with `features` instead of the record's. `local` is as for Record.

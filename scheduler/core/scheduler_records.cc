@@ -36,7 +36,7 @@ absl::Status CheckRestorable(const Fleet& fleet, const Demand& demand, const Hol
 
 absl::Status Scheduler::GetRecord(const PlacedVm& vm, VmRecord& record) const {
   if (absl::Status found = parts_->CheckLive(vm); !found.ok()) return found;
-  parts_->ReadRecord(vm.slot, record);
+  parts_->ReadRecord(vm.slot, record, /*spare=*/nullptr);
   SplitCpuFeaturesInto(parts_->cpu_features.Find(vm.slot), record.options.cpu_features);
   return absl::OkStatus();
 }
@@ -50,13 +50,21 @@ absl::StatusOr<PlacedVm> Scheduler::Restore(const VmRecord& record) {
   return parts_->Book(record, *features, nullptr);
 }
 
-void Scheduler::Parts::ReadRecord(uint32_t slot, VmRecord& record) const {
+void Scheduler::Parts::ReadRecord(uint32_t slot, VmRecord& record,
+                                  internal::SpareElements* spare) const {
+  const auto resize = [&](auto& elements, size_t size) {
+    spare != nullptr ? spare->ResizeForOverwrite(elements, size) : elements.resize(size);
+  };
   const auto assign = [](std::string& to, absl::string_view text) {
     to.assign(text.data(), text.size());
   };
   const PlacedVm& own = vms[slot];
   PlaceRequest& request = record.request;
-  request.vm = specs.at(own.shape);
+  if (spare != nullptr) {
+    internal::AssignSpec(specs.at(own.shape), request.vm, *spare);
+  } else {
+    request.vm = specs.at(own.shape);
+  }
   assign(request.tenant, ledger->tenants().at(own.tenant).name);
   assign(request.node, fleet().name(own.node()));
   request.until = own.until;
@@ -69,12 +77,12 @@ void Scheduler::Parts::ReadRecord(uint32_t slot, VmRecord& record) const {
     const absl::string_view name = ledger->groups().name(own.groups[i]);
     if (!IsPolicyGroup(name)) groups.push_back(name);  // the policy implies the other
   }
-  request.groups.resize(groups.size());
+  resize(request.groups, groups.size());
   for (size_t i = 0; i < groups.size(); ++i) assign(request.groups[i], groups[i]);
 
   const internal::VmMetadata::View view = metadata.Find(own.slot);
   assign(request.name, view.name);
-  request.labels.resize(view.labels.size());
+  resize(request.labels, view.labels.size());
   for (size_t i = 0; i < view.labels.size(); ++i) {
     assign(request.labels[i].key, view.labels[i].key);
     assign(request.labels[i].value, view.labels[i].value);

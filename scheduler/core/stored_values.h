@@ -167,11 +167,12 @@ absl::Status Append(const Value& value, std::string& out) {
 
 // As Decode of codec.h.
 template <class Value>
-absl::Status Consume(absl::string_view& in, Value& value) {
+absl::Status Consume(absl::string_view& in, Value& value,
+                     internal::SpareElements* spare = nullptr) {
   const absl::StatusOr<Frame> frame = ReadFrame(in);
   if (!frame.ok()) return frame.status();
   if (frame->type != Layout<Value>::kType) return WrongTypeError(Layout<Value>::kType, *frame);
-  spec_archive::Reader reader(frame->fields);
+  spec_archive::Reader reader(frame->fields, spare);
   Layout<Value>::Walk(reader, value);
   if (!reader.IsDone() || frame->version != VersionOf(value))
     return absl::DataLossError("the encoded value is damaged");

@@ -1,5 +1,8 @@
 #include "scheduler/model/vm_config.h"
 
+#include <tuple>
+#include <utility>
+
 namespace blixard::scheduler {
 namespace {
 
@@ -31,7 +34,7 @@ struct HeapBytes {
   }
   static size_t Of(const VmConfig& config) {
     return Sum(config.name, config.spec, config.tenant, config.groups, config.labels, config.node) +
-           std::apply([](const auto&... spares) { return Sum(spares...); }, config.spare);
+           std::apply([](const auto&... spares) { return Sum(spares...); }, config.spare.lists);
   }
 };
 
@@ -58,37 +61,17 @@ void VmConfig::Clear(NamedAmount& amount) { CopyDefault(amount); }
 void VmConfig::Clear(Toleration& toleration) { CopyDefault(toleration); }
 
 void VmConfig::Clear(LabelExpression& expression) {
-  ResizeForOverwrite(expression.values, 0);
+  spare.ResizeForOverwrite(expression.values, 0);
   CopyDefault(expression);
 }
 
 void VmConfig::Clear(Preference& preference) {
-  ResizeForOverwrite(preference.expression.values, 0);
+  spare.ResizeForOverwrite(preference.expression.values, 0);
   CopyDefault(preference);
 }
 
 void VmConfig::SetSpec(const VmSpec& from) {
-  // Once all vectors have the right sizes, copy assignment reuses every element.
-  ResizeForOverwrite(spec.others, from.others.size());
-  ResizeForOverwrite(spec.pools, from.pools.size());
-  ResizeForOverwrite(spec.devices.models, from.devices.models.size());
-  const auto resize_expressions = [&](auto& expressions, const auto& like) {
-    ResizeForOverwrite(expressions, like.size());
-    for (size_t i = 0; i < like.size(); ++i)
-      ResizeForOverwrite(expressions[i].values, like[i].values.size());
-  };
-  resize_expressions(spec.required, from.required);
-  ResizeForOverwrite(spec.alternatives, from.alternatives.size());
-  for (size_t i = 0; i < from.alternatives.size(); ++i) {
-    resize_expressions(spec.alternatives[i], from.alternatives[i]);
-  }
-  ResizeForOverwrite(spec.preferred, from.preferred.size());
-  for (size_t i = 0; i < from.preferred.size(); ++i) {
-    ResizeForOverwrite(spec.preferred[i].expression.values,
-                       from.preferred[i].expression.values.size());
-  }
-  ResizeForOverwrite(spec.tolerations, from.tolerations.size());
-  spec = from;
+  internal::AssignSpec(from, spec, spare);
   resources = from.resources;
 }
 

@@ -8,8 +8,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
-#include <tuple>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -17,19 +15,10 @@
 #include "memory_optimization/pool_budget.h"
 #include "scheduler/model/labels.h"
 #include "scheduler/model/resources.h"
+#include "scheduler/model/spare_elements.h"
 #include "scheduler/model/vm_spec.h"
 
 namespace blixard::scheduler {
-
-namespace internal {
-
-// Elements removed from a VmConfig's vectors, kept for the heap memory that they own.
-using SpareElements =
-    std::tuple<std::vector<std::string>, std::vector<Label>, std::vector<NamedAmount>,
-               std::vector<LabelExpression>, std::vector<Preference>, std::vector<Toleration>,
-               std::vector<std::vector<LabelExpression>>>;
-
-}  // namespace internal
 
 struct VmConfig {
   std::string name;
@@ -47,7 +36,7 @@ struct VmConfig {
   template <class T>
   void Resize(std::vector<T>& elements, size_t size) {
     const size_t kept = elements.size();
-    ResizeForOverwrite(elements, size);
+    spare.ResizeForOverwrite(elements, size);
     // From the back, so that filling from the front gives each element its own memory again.
     for (size_t i = size; i > kept; --i) Clear(elements[i - 1]);
   }
@@ -55,7 +44,7 @@ struct VmConfig {
   // Copies `from` into a vector of this object, reusing memory.
   template <class T, class Range>
   void Assign(std::vector<T>& elements, const Range& from) {
-    ResizeForOverwrite(elements, static_cast<size_t>(from.size()));
+    spare.ResizeForOverwrite(elements, static_cast<size_t>(from.size()));
     std::copy(from.begin(), from.end(), elements.begin());
   }
 
@@ -66,18 +55,6 @@ struct VmConfig {
   void Reset() noexcept;
 
  private:
-  // Added elements may have an earlier user's values.
-  template <class T>
-  void ResizeForOverwrite(std::vector<T>& elements, size_t size) {
-    auto& unused = std::get<std::vector<T>>(spare);
-    for (; elements.size() > size; elements.pop_back())
-      unused.push_back(std::move(elements.back()));
-    for (; elements.size() < size && !unused.empty(); unused.pop_back()) {
-      elements.push_back(std::move(unused.back()));
-    }
-    elements.resize(size);
-  }
-
   // Each restores the default value, and keeps the memory.
   static void Clear(std::string& text) { text.clear(); }
   static void Clear(Label& label);
@@ -85,7 +62,9 @@ struct VmConfig {
   static void Clear(Toleration& toleration);
   void Clear(LabelExpression& expression);
   void Clear(Preference& preference);
-  void Clear(std::vector<LabelExpression>& expressions) { ResizeForOverwrite(expressions, 0); }
+  void Clear(std::vector<LabelExpression>& expressions) {
+    spare.ResizeForOverwrite(expressions, 0);
+  }
 };
 
 inline constexpr std::array kVmConfigLimits = {

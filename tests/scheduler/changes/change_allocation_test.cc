@@ -29,8 +29,13 @@ TEST_P(ChangeAllocationTest, APlacementAllocatesOnNeitherSide) {
   config.resources = {1000, 1024};
   config.groups = {text};
   config.labels = {{text, text}};
+  config.spec.required = {{.key = text, .op = LabelOperator::kNotIn, .values = {text}}};
+  VmConfig plain;
+  plain.name = plain.tenant = text;
+  plain.resources = config.resources;
   uint64_t id = 1;
-  ASSERT_TRUE(leader.PlaceConfig(config, {.id = id}).ok());  // keeps the tenant in use
+  ASSERT_TRUE(leader.PlaceConfig(config, {.id = id}).ok());   // keeps the tenant in use
+  ASSERT_TRUE(leader.PlaceConfig(plain, {.id = ++id}).ok());  // and both specs
   Scheduler follower = leader;
 
   std::string entry;
@@ -46,7 +51,10 @@ TEST_P(ChangeAllocationTest, APlacementAllocatesOnNeitherSide) {
     absl::string_view in = entry;
     EXPECT_TRUE(follower.ApplyChanges(in, on_vm).ok());
   };
-  const auto place = [&] { EXPECT_TRUE(leader.PlaceConfig(config, {.id = ++id}).ok()); };
+  const auto place = [&] {
+    ++id;
+    EXPECT_TRUE(leader.PlaceConfig(id % 3 == 0 ? plain : config, {.id = id}).ok());
+  };
   const auto cycle = [&] {
     replicate(place);
     replicate([&] { leader.Remove(leader.FindById(id).value()); });

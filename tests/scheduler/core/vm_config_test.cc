@@ -164,7 +164,7 @@ TEST(VmConfigTest, SpareElementsDoNotAccumulate) {
     config.labels.push_back({"key", "value"});  // unlike Resize, this takes no spare element
     config.Reset();
   }
-  EXPECT_LE(std::get<std::vector<Label>>(config.spare).size(), 2048U);
+  EXPECT_LE(std::get<std::vector<Label>>(config.spare.lists).size(), 2048U);
 }
 
 TEST(VmConfigTest, PlacingANamedRequestAllocatesNothing) {
