@@ -117,6 +117,8 @@ class CallList {
       const PlacedVm vm = scheduler_.FindBySlot(fleet_.AnyVm().slot).value();
       CHECK(!scheduler_.FindMove(vm) && scheduler_.spec(vm).resources.vcpu_milli > 0);
     });
+    Add("CountNodesFor 100",
+        [this] { Require(scheduler::CountNodesFor(TimedFleet::Host(1), small_.vm, 100)); });
     Add("VmsOn", [this] { CHECK(!scheduler_.VmsOn(AnyBusyNode()).empty()); });
     Add("ComputeCacheBytes", [this] { CHECK(scheduler_.ComputeCacheBytes() > 0); }, Scope::kNodes);
   }
@@ -195,6 +197,9 @@ class CallList {
     }).limit_us = kMaxPlanUs;
     Add("PlanDrain", [this] { Require(scheduler_.PlanDrain(AnyBusyNode())); }).limit_us =
         kMaxPlanUs;
+    Add("PlanDrain with a fallback", [this] {
+      Require(scheduler_.PlanDrain(AnyBusyNode(), scheduler::EvictionStrategy::kRestart));
+    }).limit_us = kMaxPlanUs;
     const auto plan_move = [this] {
       move_ = Require(scheduler_.PlanMigration(Require(scheduler_.Place(small_)))).at(0);
     };
@@ -267,6 +272,10 @@ class CallList {
       Scheduler copy = scheduler_;
       Require(copy.AddPlugin({.name = "any", .filter = [](auto&, auto&) { return true; }}));
       copy.AddScore([](const auto&...) { return 0.F; });
+    });
+    AddFleetCall("assignment", [this] {
+      Scheduler copy;
+      copy = scheduler_;
     });
     const auto save = [this] {
       bytes_.clear();

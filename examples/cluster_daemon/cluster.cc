@@ -46,33 +46,33 @@ void Describe(const scheduler::Scheduler::VmRecord& record, std::string& out) {
   for (const auto& [key, value] : vm.labels) absl::StrAppend(&out, " ", key, "=", value);
 }
 
-struct Evacuation {
-  std::vector<scheduler::Move> moves;
-  std::vector<scheduler::BlockedVm> blocked;
-};
+using Moves = std::vector<scheduler::Move>;
 
-absl::StatusOr<Evacuation> PlanDrain(scheduler::Scheduler& scheduler, scheduler::NodeId node) {
+absl::StatusOr<Moves> PlanDrain(scheduler::Scheduler& scheduler, scheduler::NodeId node) {
   if (scheduler.fleet().is_unavailable(node))
     return absl::FailedPreconditionError("the node is dead; use recover");
   scheduler.SetCordoned(node, true);
   const auto plan = scheduler.PlanDrain(node);
   if (!plan.ok()) return plan.status();
-  return Evacuation{plan->moves, plan->blocked};
+  return plan->moves;
 }
 
-absl::StatusOr<Evacuation> PlanRecovery(scheduler::Scheduler& scheduler, scheduler::NodeId node) {
+absl::StatusOr<Moves> PlanRecovery(scheduler::Scheduler& scheduler, scheduler::NodeId node) {
   if (absl::Status marked = scheduler.SetUnavailable(node, true); !marked.ok()) return marked;
   const auto plan = scheduler.PlanRecovery({node});
   if (!plan.ok()) return plan.status();
-  return Evacuation{plan->moves, plan->left_over};
+  return plan->moves;
 }
 
 // Counts the VMs without a target, and the moves that the client must end first: those to the node,
 // and live migrations from a dead one. Only the client knows where such a guest runs.
 size_t CountBlockers(const scheduler::Scheduler& scheduler, scheduler::NodeId node,
-                     const std::vector<scheduler::BlockedVm>& blocked) {
+                     const Moves& planned) {
   size_t count = 0;
-  for (const scheduler::BlockedVm& vm : blocked) count += scheduler.FindMove(vm.handle) ? 0 : 1;
+  for (const scheduler::PlacedVm& vm : scheduler.VmsOn(node)) {
+    if (!scheduler.FindMove(vm) && std::ranges::count(planned, vm.slot, &scheduler::Move::vm) == 0)
+      ++count;
+  }
   const bool is_dead = scheduler.fleet().is_unavailable(node);
   for (const scheduler::Move& move : scheduler.ListMoves()) {
     if (move.to.node == node || (is_dead && move.from.node == node && !move.restarts)) ++count;
@@ -254,8 +254,8 @@ absl::Status Cluster::Evacuate(absl::string_view verb, Words& words, Fits fits) 
 
   size_t began = 0;
   size_t remaining = 0;
-  size_t blocked = CountBlockers(scheduler_, node, plan->blocked);
-  for (absl::Span<const scheduler::Move> rest = plan->moves; !rest.empty();) {
+  size_t blocked = CountBlockers(scheduler_, node, *plan);
+  for (absl::Span<const scheduler::Move> rest = *plan; !rest.empty();) {
     const absl::Span<const scheduler::Move> step = scheduler::FirstStep(rest);
     rest.remove_prefix(step.size());
     scheduler::Scheduler::Recording trial(scheduler_);

@@ -22,8 +22,7 @@ using VmName = blixard::memory::InlineString<blixard::scheduler::kMaxNameBytes>;
 //   migrate ID NODE                           also books NODE, for the VM and its affinity group
 //   finish ID NODE                            ends that VM's move, on its source or its target
 //   drain NODE                                cordons NODE, and begins to migrate its VMs
-//   recover NODE                              marks a fenced NODE dead, and begins to restart its
-//   VMs
+//   recover NODE                              marks a fenced NODE dead, and restarts its VMs
 //
 // The last two begin the steps that fit one decision, and respond with how many remain.
 // Every request is safe to retry. Copyable. Not thread-safe.

@@ -48,6 +48,7 @@ absl::Status Encode(const Scheduler::VmRecord& record, std::string& out);  // wi
 // kUnimplemented: a newer release wrote the bytes.
 // kInvalidArgument: they hold a value of another type.
 // kDataLoss: they are truncated or damaged.
+// A decoded NodeSpec always sets `cordoned`. To keep a node's cordon in an update, assign it {}.
 absl::Status Decode(absl::string_view& in, NodeSpec& node);
 absl::Status Decode(absl::string_view& in, PoolSpec& pool);
 absl::Status Decode(absl::string_view& in, GroupSpec& group);

@@ -216,8 +216,8 @@ class Scheduler {
     bool can_migrate_live = true;
     // Those that the running guest was started with. It migrates only to nodes that have them all.
     // A VM takes its node's when it is placed or adopted, when a move restarts it, and when
-    // SetOptions clears `is_stopped`. Otherwise SetOptions without features keeps them. To run
-    // a baseline CPU model, state its features after each start.
+    // SetOptions clears `is_stopped` without changing them. Otherwise SetOptions without features
+    // keeps them. To run a baseline CPU model, state its features after each start.
     std::vector<std::string> cpu_features{};
     // Lets PlanMigration and BeginMoves move a VM with local disks. Confirming the move clears it.
     bool disks_moved = false;
@@ -275,7 +275,8 @@ class Scheduler {
   //   if (status.ok()) recording.Commit();
   //
   // Its destructor rolls back what was not committed. Earlier handles, plans, NodeIds and load
-  // histories survive that, and what the scheduler has learnt stays. Recordings nest: only the
+  // histories survive that, and what the scheduler has learnt stays. After a rollback or
+  // ApplyChanges, read a handle's other fields again with FindBySlot. Recordings nest: only the
   // innermost may commit, and an outer one can still roll that back. Assigning to the scheduler
   // while one is open is a fatal error.
   //
@@ -333,7 +334,8 @@ class Scheduler {
   std::vector<DomainLoss> PlanFailover(absl::string_view label);
   // Restarts the VMs of dead nodes where PlanFailover would put them. Fence the nodes and call
   // SetUnavailable before running the plan, whose steps may all be in flight at once. If it has
-  // `interrupted` moves, end them and plan again. kNotFound; kFailedPrecondition: a plug-in failed.
+  // `interrupted` moves, end them and plan again. It leaves out the VMs that are already restarting
+  // on live nodes. kNotFound; kFailedPrecondition: a plug-in failed.
   absl::StatusOr<RecoveryPlan> PlanRecovery(absl::Span<const NodeId> nodes);
 
   // Checks one step of a plan again (see FirstStep), and books its targets too. Returns the moves

@@ -42,16 +42,17 @@ ResidentVm Scheduler::Parts::Resident(uint32_t slot) const {
   static const Mobility& none = *new Mobility;
   const Mobility& state = found == mobility.end() ? none : found->second;
   const VmOptions& own = state.options;
-  ResidentVm resident = {.id = slot,
-                         .claim = ClaimOf(vm, vm.shape),
-                         .holding = vm.holding,
-                         .priority = own.priority,
-                         .is_movable = !own.is_pinned && !state.is_moving(),
-                         .previous_node = state.previous_node,
-                         .is_stopped = own.is_stopped,
-                         .eviction = own.eviction,
-                         .can_migrate_live = own.can_migrate_live,
-                         .can_stop = !state.is_moving()};
+  ResidentVm resident = {
+      .id = slot,
+      .claim = ClaimOf(vm, vm.shape),
+      .holding = vm.holding,
+      .priority = own.priority,
+      .is_movable = !own.is_pinned && !state.is_moving(),
+      .previous_node = state.previous_node,
+      .is_stopped = own.is_stopped,
+      .eviction = own.eviction,
+      .can_migrate_live = own.can_migrate_live && !fleet().is_unavailable(vm.node()),
+      .can_stop = !state.is_moving()};
   if (!own.is_stopped) resident.claim.cpu_features = cpu_features.Find(slot);
   return resident;
 }
@@ -161,7 +162,8 @@ absl::Status Scheduler::SetOptions(const PlacedVm& vm, const VmOptions& options)
                       parts_->mobility[vm.slot].options.is_stopped;
   const Parts::ChangeScope change(*parts_, {.slot = vm.slot});
   if (absl::Status valid = parts_->PutOptions(vm.slot, options); !valid.ok()) return valid;
-  if (!options.cpu_features.empty()) {
+  // Those that GetRecord has returned belong to the guest's last run, perhaps on another node.
+  if (!options.cpu_features.empty() && stated->view() != parts_->cpu_features.Find(vm.slot)) {
     parts_->cpu_features.Set(vm.slot, *stated);
   } else if (starts) {
     parts_->TakeCpuFeaturesOfNode(vm.slot);

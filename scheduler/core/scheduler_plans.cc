@@ -142,11 +142,20 @@ absl::StatusOr<RecoveryPlan> Scheduler::PlanRecovery(absl::Span<const NodeId> no
   const PluginWatch plugins(parts_->engine.plugins);
   std::vector<ResidentVm> vms;
   std::set<uint32_t> moving;
-  for (const NodeId node : std::set(nodes.begin(), nodes.end())) {
+  const std::set lost(nodes.begin(), nodes.end());
+  const auto restarts_elsewhere = [&](const ResidentVm& vm, const Move& move) {
+    return (move.restarts || vm.is_stopped) && !lost.contains(move.to.node) &&
+           !fleet().is_unavailable(move.to.node);
+  };
+  for (const NodeId node : lost) {
     if (absl::Status found = parts_->CheckExists(node); !found.ok()) return found;
     parts_->by_node.ForEach(node, [&](uint32_t slot) {
-      vms.push_back(parts_->Resident(scope, slot, PlacementReason::kRecovery));
-      if (FindMove(parts_->vms[slot])) moving.insert(slot);
+      const ResidentVm vm = parts_->Resident(scope, slot, PlacementReason::kRecovery);
+      const std::optional<Move> move = FindMove(parts_->vms[slot]);
+      // The other members of its groups must then go by its target alone.
+      if (move && restarts_elsewhere(vm, *move)) return scope.Release(vm.claim, vm.holding);
+      vms.push_back(vm);
+      if (move) moving.insert(slot);
     });
     parts_->by_target.ForEach(node, [&](uint32_t slot) { moving.insert(slot); });
   }

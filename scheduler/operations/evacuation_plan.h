@@ -21,7 +21,7 @@ struct DrainPlan {
 struct RecoveryPlan {
   std::vector<Move> moves{};           // with `restarts`, unless the VM is stopped
   std::vector<BlockedVm> left_over{};  // by ID
-  std::vector<Move> interrupted{};     // in flight from or to the lost nodes
+  std::vector<Move> interrupted{};     // in flight to the lost nodes, or live from them
 };
 
 struct DomainLoss {

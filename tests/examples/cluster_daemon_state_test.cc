@@ -171,6 +171,14 @@ TEST_F(ClusterDaemonStateTest, AnArrivingVmOrOneWithoutATargetBlocksADrain) {
   EXPECT_EQ(Ask("drain a"), "drain a began 0 remaining 0 blocked 1");
 }
 
+TEST_F(ClusterDaemonStateTest, AVmThatIsTiedToAMovingOneBlocksADrain) {
+  for (const char* request :
+       {"node a 8 16", "affinity g", "place v1 t 2 4 in:g", "node b 64 128", "migrate 1 b"})
+    Ask(request);
+  ASSERT_EQ(Ask("place v2 t 2 4 in:g"), "vm 2 v2 t 2 4 a");
+  EXPECT_EQ(Ask("drain a"), "drain a began 0 remaining 0 blocked 1");
+}
+
 TEST_F(ClusterDaemonStateTest, AnInterruptedMigrationBlocksARecoveryUntilItIsEnded) {
   for (const char* request : {"node a 8 16", "place web acme 2 4", "node b 8 16", "migrate 1 b"})
     Ask(request);

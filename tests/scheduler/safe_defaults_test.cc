@@ -137,6 +137,14 @@ TEST_F(CpuDefaultTest, AStartTakesTheNodesFeaturesUnlessSomeAreStated) {
   EXPECT_EQ(FeaturesOf(vm), old_cpu_);
 }
 
+TEST_F(CpuDefaultTest, AStartWithTheOptionsOfItsRecordTakesTheNodesFeatures) {
+  const PlacedVm vm = scheduler_.Place({.vm = {Size(1)}, .node = "old"}).value();
+  ASSERT_EQ(scheduler_.SetOptions(vm, {.is_stopped = true}), absl::OkStatus());
+  MoveAll(scheduler_.PlanMigration(vm, new_).value());
+  ASSERT_EQ(scheduler_.SetOptions(vm, {.cpu_features = FeaturesOf(vm)}), absl::OkStatus());
+  EXPECT_EQ(FeaturesOf(vm), new_cpu_);
+}
+
 TEST_F(CpuDefaultTest, RestoreAndLoadAddNoFeatures) {
   EXPECT_THAT(FeaturesOf(scheduler_.Restore({.request = on_new_}).value()), IsEmpty());
   std::string save;

@@ -19,8 +19,8 @@
 namespace blixard::scheduler {
 
 // The applied state with the planner's custom scores, policy state and clock. On an idle leader it
-// therefore decides what the next real request gets. Construction is O(nodes), and blocks applying
-// while it copies the ledger. Not thread-safe.
+// therefore decides what the next real request gets. Construction blocks applying while it copies
+// the ledger and the indexes of the records; the VMs and the records stay shared. Not thread-safe.
 class WhatIf {
  public:
   // Leaves out the VM `without`, if it exists.

@@ -69,6 +69,9 @@ class RandomRecoveryTest : public testing::Test {
       ASSERT_EQ(begun.status(), absl::OkStatus());
       for (const Move& move : *begun) ASSERT_TRUE(serial.ConfirmMove(move).ok());
     }
+    const RecoveryPlan again = parallel.PlanRecovery(dead).value();
+    EXPECT_TRUE(again.interrupted.empty());
+    EXPECT_EQ(again.moves.size() + again.left_over.size(), plan.left_over.size());
     for (const Move& move : plan.moves) {
       const NodeRoom& target = serial.fleet().room(Fleet::RowOf(move.to.node));
       EXPECT_TRUE(!target.cordoned && target.free[0] >= 0);

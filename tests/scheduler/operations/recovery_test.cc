@@ -145,6 +145,50 @@ TEST_F(RecoveryTest, StoppedMemberDoesNotFollowALeftOverOneAwayFromItsGroup) {
   EXPECT_EQ(plan.left_over.size(), 2U);
 }
 
+TEST_F(RecoveryTest, SecondPlanLeavesTheRestartsOfTheFirstAlone) {
+  const NodeId dead = AddInZone("a", "z");
+  const NodeId target = AddInZone("b", "z");
+  AdoptOn("a");
+  ASSERT_TRUE(scheduler_.SetOptions(AdoptOn("a"), {.is_stopped = true}).ok());
+  const RecoveryPlan first = Lose(dead);
+  for (const Move& move : first.moves) ASSERT_TRUE(scheduler_.BeginMoves({move}).ok());
+
+  const RecoveryPlan second = Lose(dead);
+  EXPECT_TRUE(second.moves.empty() && second.interrupted.empty() && second.left_over.empty());
+  EXPECT_EQ(Lose(target).interrupted, first.moves);
+  EXPECT_EQ(Lose(dead).interrupted, first.moves);
+}
+
+TEST_F(RecoveryTest, SecondPlanKeepsAGroupWithItsRestartingMember) {
+  const NodeId dead = AddInZone("dead", "old");
+  AddInZone("small", "old", 2);
+  AddInZone("other", "new", 4);
+  DefineGroup({{.kind = GroupRuleKind::kTogether, .key = "zone"}});
+  Adopt(Member(4, "dead"));
+  Adopt(Member(2, "dead"));
+  ASSERT_EQ(scheduler_.BeginMoves(Lose(dead).moves).value().size(), 1U);
+
+  EXPECT_TRUE(Lose(dead).moves.empty());
+  const NodeId added = AddInZone("added", "new", 2);
+  const RecoveryPlan plan = Lose(dead);
+  ASSERT_EQ(plan.moves.size(), 1U);
+  EXPECT_EQ(plan.moves[0].to.node, added);
+  EXPECT_EQ(scheduler_.BeginMoves(plan.moves).status(), absl::OkStatus());
+}
+
+TEST_F(RecoveryTest, NoGuestMigratesLiveFromADeadHost) {
+  const NodeId dead = AddInZone("a", "z");
+  AddInZone("b", "z");
+  const PlacedVm vm = AdoptOn("a");
+  AdoptOn("b");
+  const std::vector<Move> planned_before = scheduler_.PlanMigration(vm).value();
+  ASSERT_TRUE(scheduler_.SetUnavailable(dead, true).ok());
+
+  EXPECT_FALSE(scheduler_.BeginMoves(planned_before).ok());
+  EXPECT_TRUE(scheduler_.PlanDrain(dead)->moves.empty());
+  EXPECT_TRUE(scheduler_.PlanRebalance({})->moves.empty());
+}
+
 // In each case, either lost VM fits alone, so only their interaction leaves one over.
 class FailoverOfTwoVmsTest : public RecoveryTest {
  protected:
