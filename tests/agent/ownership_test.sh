@@ -73,7 +73,7 @@ create_first_vms() {
 
 # The backup has many nodes with agents. Only fenced-to comes back, which runs VM 7 from the template small.
 restore_old_backup() {
-  restore "$root/tests/stored_data/releases/0.3.0/clusters/snapshot.backup"
+  restore "$root/tests/stored_data/releases/0.3.0/clusters/snapshot.backup" --no-hold
   eventually awaiting-report node list
   local dead
   mapfile -t dead < <("$ctl" node list | awk '/awaiting-report/ && $2 != "fenced-to" { print $2 }')
@@ -126,7 +126,7 @@ adopt_a_stopped_guest() {
 # The template names no disk, and the program checks no mark, so only the cluster can spare the original.
 rehearse() {
   stop "$agent"
-  restore new.backup --rehearsal
+  restore new.backup --rehearsal --no-hold
   rm t.prepare
   install "$root/tests/agent/testdata/0.3.0.release" wrapped
   printf '#!/bin/sh\nexec %s/wrapped\n' "$scratch" >t.release

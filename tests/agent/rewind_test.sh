@@ -1,6 +1,7 @@
 #!/bin/bash
-# A held restore with real agents on libvirt's test driver: hosts and guests that came after the backup, a removed node,
-# an imported VM, and a disk that a release leaves alone.
+# Going back in time with real agents on libvirt's test driver. A restore meets hosts and guests that came after the
+# backup, a removed node, an imported VM, and a disk that a release leaves alone. An older copy of the data directory
+# and a forced quorum follow.
 set -u
 # shellcheck source=tests/integration/dev_cluster.sh
 . "$TEST_SRCDIR/$TEST_WORKSPACE/tests/integration/dev_cluster.sh"
@@ -59,8 +60,9 @@ expect 0 "is stopped" "$ctl" vm stop web --await
 kill -STOP "$retired"
 kill -KILL "$replica"
 wait "$replica"
-expect 0 "with --hold" "$ctl" backup restore backup --to plain --peer "1=$BLIXARD_ENDPOINTS"
-expect 0 '"feature_level":8' "$ctl" backup restore backup --hold --to held --peer "1=$BLIXARD_ENDPOINTS" --output json
+expect 0 "without --no-hold" "$ctl" backup restore backup --no-hold --to plain --peer "1=$BLIXARD_ENDPOINTS"
+expect 0 "left alone" "$ctl" backup restore backup --hold --to explicit --peer "1=$BLIXARD_ENDPOINTS"
+expect 0 '"feature_level":9' "$ctl" backup restore backup --to held --peer "1=$BLIXARD_ENDPOINTS" --output json
 start_replica held
 
 shows "blixardctl node fence retired" cluster problems
@@ -85,5 +87,42 @@ shows "no problems" cluster problems
 
 until grep -q "joining the cluster failed.*not found" retired.log; do sleep 0.3; done
 expect 1 "not found" "$ctl" node get retired
+
+stop_replica() {
+  kill -KILL "$replica"
+  wait "$replica"
+}
+
+vm_id() { "$ctl" vm get "$1" --output json | grep -oE '"vm_id":"?[0-9]+' | head -1 | tr -dc 0-9; }
+
+# A restart on the current data holds nothing, and a new VM does not wait for a whole lease.
+stop_replica
+cp -r held copy
+start_replica held
+expect 0 "is running" "$ctl" vm create red/payroll --node a "${vm[@]/60/30}"
+shows "no problems" cluster problems
+lost=$(vm_id red/payroll)
+expect 0 "is stopped" "$ctl" vm stop red/payroll --await
+expect 0 "is stopped" "$ctl" vm stop web --await
+
+stop_replica
+start_replica copy
+expect 0 "" "$ctl" vm create blue/shop --node a --vcpu 0.5 --memory-gib 96MiB --template t
+shows "web: recorded as running on a, found stopped" cluster problems
+shows "running" vm get blue/shop
+expect 0 "" test "$(vm_id blue/shop)" -gt "$lost"
+expect 0 "older copy of its data" grep -h "older copy" replica.log
+shows "red/payroll, stopped" node get a
+expect 0 "is stopped" "$ctl" vm stop web --await
+
+stop_replica
+cp -r copy survivor
+start_replica copy
+expect 0 "is running" "$ctl" vm start web --await
+stop_replica
+expect 0 "" "$ctl" wal recover-membership survivor/wal --voters 1 --i-accept-data-loss
+start_replica survivor
+shows "web: recorded as stopped on a, found running" cluster problems
+expect 0 "running, unconfirmed" "$ctl" vm list
 
 [ "$failures" -eq 0 ]

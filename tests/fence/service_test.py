@@ -1,7 +1,7 @@
 """blixard-fence as the fence command of real replicas. A node's agent joins, and is never heard again."""
 import time
 
-from blixard import v1
+from blixard import errors, v1
 from cluster import ClusterTest, eventually
 from rack import FENCE, HANG, RackTest
 
@@ -27,10 +27,27 @@ class ServiceTest(RackTest, ClusterTest):
         self.join()
         eventually(lambda: v1.Problem.FAILED_FENCE in [each.kind for each in self.client.list_problems().problems])
         self.ctl("cluster problems",
-                 "ssh root@REPLICA blixard-fence --no-probe a 1 && blixardctl node fence a --incarnation 1", code=1)
+                 "ssh root@REPLICA blixard-fence --no-probe a 1 && blixardctl node fence a --incarnation 1 --force",
+                 code=1)
+        self.ctl("node fence a --incarnation 1 --yes", "has just answered", code=1)
+        with self.assertRaisesRegex(errors.BlixardError, "has just answered"):
+            self.client.with_options(timeout=2).fence_node(name="a", incarnation=1)
         self.assertEqual(self.log(), [])
         self.fence("--no-probe a 1")
-        self.ctl("node fence a --incarnation 1 --yes")
+        self.ctl("node fence a --incarnation 1 --force --yes")
+        self.assertTrue(self.is_fenced())
+
+    def test_leader_refuses_a_clients_fence_until_the_heartbeats_are_overdue(self) -> None:
+        self.start(3)
+        self.client.register_node(name="a", capacity=v1.Resources(vcpu_milli=1000, memory_mib=1024))
+        self.join()
+        with self.assertRaisesRegex(errors.BlixardError, "not overdue"):
+            self.client.with_options(timeout=2).fence_node(name="a", incarnation=1)
+        with self.assertRaisesRegex(errors.BlixardError, "not overdue"):
+            self.client.with_options(timeout=2).fence_nodes(nodes=[{"name": "a", "incarnation": 1}])
+        self.client.fence_node(name="a", incarnation=1, dry_run=True)
+        self.assertFalse(self.is_fenced())
+        self.client.fence_node(name="a", incarnation=1)  # the client retries
         self.assertTrue(self.is_fenced())
 
     def test_slowly_booting_host_is_cut_once_even_if_on_hangs(self):

@@ -164,8 +164,8 @@ is_well
 stop 1
 lose 2
 lose 3
-follow "Permanent quorum loss" "blixardctl backup save survivor.backup"
-grep -q "backup restore --hold" "$disk/said" || fail "want the advice to restore, got $(cat "$disk/said")"
+follow "Permanent quorum loss" "blixardctl cluster problems"
+grep -q "see blixardctl cluster problems" "$disk/said" || fail "want the next step, got $(cat "$disk/said")"
 start 1
 BLIXARD_ENDPOINTS=10.0.0.1:7000 is_well
 await blixardctl backup save nightly.backup

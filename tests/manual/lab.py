@@ -83,10 +83,10 @@ class PageTest(ClusterTest):
         return found
 
     def restore(self, backup: str) -> None:
-        """Restarts the only replica on a held restore."""
+        """Restarts the only replica on a restored backup."""
         address = self.addresses[0]
         self.kill(address)
-        self.shell(f"blixardctl backup restore {backup} --hold --to held --peer 1={address}")
+        self.shell(f"blixardctl backup restore {backup} --to held --peer 1={address}")
         command = [re.sub("^--data-dir=.*", f"--data-dir={self.directory}/held", word)
                    for word in self.replicas[address].args]
         self.replicas[address] = self.enterContext(subprocess.Popen(command))

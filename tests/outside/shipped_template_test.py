@@ -109,7 +109,7 @@ class Scenarios:
             await_output(f"node get {name}", r"(?s)state: +ready.*debian \(prepare, release\)")
 
     def _restore(self) -> None:
-        shell("cd; blixardctl backup save backup; blixardctl backup restore backup --to restored $peers",
+        shell("cd; blixardctl backup save backup; blixardctl backup restore backup --no-hold --to restored $peers",
               peers=" ".join(self.lab.peer_flags))
         for replica in self.lab.replicas.values():
             replica.kill()

@@ -95,7 +95,7 @@ class GateTest(StoredClusterTest):
         self.assertFalse(any(status.awaits_upgrade for status in self.statuses().values()))
 
     def test_restore_upgrades_a_backup_offline(self) -> None:
-        report = self.restore("0.1.0", "snapshot", "--hold", "--output json")
+        report = self.restore("0.1.0", "snapshot", "--output json")
         self.assertEqual(json.loads(report)["feature_level"], 8)
         self.start_replicas("--hold-level")
         self.assert_contents()

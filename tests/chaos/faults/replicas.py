@@ -154,13 +154,13 @@ class BlockedLog(Fault):
 
 
 class Restore(Fault):
-    """Takes a backup, and later restores all replicas from it."""
+    """Takes a backup, and later restores all replicas from it with --no-hold."""
 
     duration_s = (2, 25)
     aftermath_s = 30
     weight: ClassVar[float] = 2
     limit = 1
-    flags: tuple[str, ...] = ()
+    flags: tuple[str, ...] = ("--no-hold",)
 
     def inject(self) -> None:
         self.claim(VOLUMES)

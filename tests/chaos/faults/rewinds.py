@@ -19,10 +19,10 @@ def require_level(fault: Fault) -> None:
 
 
 class HeldRestore(Restore):
-    """Restores with --hold while an agent is stopped. Later, the operator starts what should run."""
+    """Restores with default flags while an agent is stopped. Later, the operator starts what should run."""
 
     aftermath_s = 45
-    flags = ("--hold",)
+    flags = ()
 
     def inject(self) -> None:
         require_level(self)

@@ -181,9 +181,7 @@ TEST_F(RestoredClusterTest, BackupOfLevel0IsHeldAtTheCurrentLevel) {
   ASSERT_THAT((*writer)->Write(scheduler::ReadStoredHistory("small").entries.back().snapshot),
               IsOk());
   ASSERT_THAT((*writer)->Commit(), IsOk());
-  RestoreOptions options = Options();
-  options.hold = true;
-  EXPECT_EQ(RestoreCluster(files_, options).value().vms, 1U);
+  EXPECT_EQ(RestoreCluster(files_, Options()).value().vms, 1U);
   const auto store = raft::SnapshotStore::Open(
       files_, {.directory = "/data/new/snapshots", .cluster = ClusterId{5}});
   EXPECT_EQ(store.value()->newest().value().configuration.feature_level,

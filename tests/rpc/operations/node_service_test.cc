@@ -58,7 +58,8 @@ class NodeServiceTest : public OperationsCluster {
                                     .directory = directory_.path() + "/restored",
                                     .voters = {{raft::ReplicaId{1}, ports_[0].address()}},
                                     .random = 7,
-                                    .time = absl::Now()};
+                                    .time = absl::Now(),
+                                    .hold = false};
     const auto writer = BackupWriter::Create(files, restore.backup).value();
     ASSERT_TRUE(SaveState({.endpoint = ports_[leader_].address(), .tls = WithToken()},
                           [&](absl::string_view bytes) { return writer->Write(bytes); })

@@ -123,15 +123,6 @@ TEST_F(ChangedGuestsTest, DeletedVmFreesItsQuotaOnceItsNodeIsNotReady) {
   ExpectCharged(6);
 }
 
-TEST_F(ChangedGuestsTest, MoveIsChargedOnce) {
-  BootSix();
-  AddHosts("b", 16);
-  Observe([this] { ExpectCharged(6); });
-  Do(OfTenant(calls::Migrate("v", "b")));
-  Wait(20);
-  EXPECT_EQ(NodeOf({"t", "v"}), "b");
-}
-
 TEST_F(ChangedGuestsTest, OnlyGrowthBeyondTheGuestsSizeNeedsQuota) {
   BootSix();
   LimitTo(1);
@@ -155,6 +146,8 @@ TEST_F(ChangedGuestsTest, ChargeFollowsAMigrationAndEndsWithTheVm) {
   Observe([] {});
   EXPECT_EQ(NodeOf({"t", "v"}), "b");
   Do(calls::Delete("v", "t"));
+  ExpectCharged(6);
+  Wait(3);
   EXPECT_EQ(state().ledger().tenants().Find("t"), nullptr);
   Boot("v", {.vcpus = 2, .tenant = "t"});
   ExpectCharged(2);
