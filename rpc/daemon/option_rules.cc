@@ -15,6 +15,7 @@
 #include "rpc/client/run_callback.h"
 #include "rpc/daemon/process_log.h"
 #include "rpc/net/host_port.h"
+#include "rpc/net/listening.h"
 #include "rpc/service/access_tokens.h"
 #include "rpc/transport/peer_addresses.h"
 #include "scheduler/filter/plugins.h"
@@ -143,6 +144,21 @@ absl::Status CheckRaftAddresses(const Options& options) {
       "raft-listen: ", listen, " uses the port of the gRPC or HTTP service; choose another port"));
 }
 
+// packaging/preinst predicts this rule.
+absl::Status CheckPlaintextListeners(const Options& options) {
+  if (options.tls.mode != TlsMode::kOff || options.trusted_network) return absl::OkStatus();
+  for (const std::string& address :
+       {WhereToListen(options.listen, options.peers),
+        WhereToListen(options.raft_listen, options.raft_addresses), options.http}) {
+    if (address.empty() || IsOnLoopbackOnly(address)) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "tls: required to listen on ", address,
+        ", which does not resolve to loopback only; set it to \"only\", or to \"off\" "
+        "(trusted_network, if embedded) to give full access to every client that can connect"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CheckCallbacks(const Options& options) {
   for (size_t i = 0; i < options.scores.size(); ++i) {
     if (!options.scores[i])
@@ -206,7 +222,8 @@ absl::Status EmbeddedServiceOptions::Validate() const {
     if (absl::Status valid = AccessTokens::Open(tls.tokens).status(); !valid.ok()) return valid;
   }
   if (absl::Status valid = CheckCallbacks(*this); !valid.ok()) return valid;
-  return RaftConfigOf(*this).Validate();
+  if (absl::Status valid = RaftConfigOf(*this).Validate(); !valid.ok()) return valid;
+  return CheckPlaintextListeners(whole);
 }
 
 Options WithAddresses(Options options) {

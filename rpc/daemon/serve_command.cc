@@ -101,8 +101,6 @@ void AddServeCommand(CLI::App& app, int* exit_code) {
       ->configurable(false);  // a file does not name another
   flags->AddTo(*serve);
   serve->footer(
-      "With --tls off (the default), clients are not authenticated: listen only on a trusted "
-      "network.\n\n"
       "Example (bootstrap one of three replicas):\n"
       "  blixardd serve --id 1 --data-dir /var/lib/blixard/1 \\\n"
       "    --peer 1=127.0.0.1:7001 --peer 2=127.0.0.1:7002 --peer 3=127.0.0.1:7003\n\n"

@@ -58,9 +58,12 @@ void AddTls(CLI::App& command, ServeFlags& flags) {
   command
       .add_option("--tls", flags.tls,
                   "TLS mode. only: require TLS and authentication. off: plaintext, with full "
-                  "access for every client. both: accept either, during a migration")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"off", "both", "only"}));
+                  "access for every client. both: accept either, during a migration. "
+                  "Required unless all listen addresses are loopback, where the default is off")
+      ->check([](const std::string& mode) {
+        // check-config prints an unset value as "".
+        return mode.empty() ? "" : CLI::IsMember({"off", "both", "only"})(mode);
+      });
   command.add_option("--tls-ca", flags.service.tls.files.authority,
                      "CA bundle (PEM) for verifying client and replica certificates");
   command.add_option(
@@ -161,6 +164,7 @@ absl::StatusOr<EmbeddedServiceOptions> ServeFlags::Parse() const {
   options.cluster = raft::ClusterId{cluster};
   options.id = raft::ReplicaId{id};
   options.tls.mode = ModeOf(tls);
+  options.trusted_network = tls == "off";
   options.scheduler_cache_bytes = scheduler_cache_mib * kMib;
   if (id == 0) return absl::InvalidArgumentError("--id is required");
   for (const std::string& peer : peers) {

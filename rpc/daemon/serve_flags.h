@@ -22,7 +22,7 @@ struct ServeFlags {
   uint64_t cluster = static_cast<uint64_t>(service.cluster);
   std::vector<std::string> peers;           // ID=HOST:PORT
   std::vector<std::string> raft_addresses;  // ID=HOST:PORT
-  std::string tls = "off";
+  std::string tls;                          // empty: not set
   uint64_t scheduler_cache_mib = service.scheduler_cache_bytes >> 20;
 
   // Adds an option for each; `command` must not outlive this object.

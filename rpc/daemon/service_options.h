@@ -127,7 +127,12 @@ struct EmbeddedServiceOptions {
   // Lead only while no other voter can (docs/setup.md). A maintenance command waits meanwhile.
   bool tie_breaker = false;
 
-  // kInvalidArgument, naming the setting. Reads the TLS and token files.
+  // Allows listening beyond loopback without TLS, as `tls = "off"` does for blixardd. Every client
+  // that reaches a port then has full access.
+  bool trusted_network = false;
+
+  // kInvalidArgument, naming the setting. Reads the TLS and token files. Without TLS, it resolves
+  // the listen addresses.
   absl::Status Validate() const;
 };
 

@@ -67,8 +67,8 @@ follow() {
 start() {
   section Bootstrap | sed -n '/^id = /,/^snapshot-log-mib/p' |
     sed "s/^id = .*/id = $1/; s|^\(data-dir = \).*|\1\"$disk/$1\"|" >"$disk/$1.conf"
-  echo "snapshot-entries = 20" >>"$disk/$1.conf"
-  echo "shutdown-delay-ms = 0" >>"$disk/$1.conf"
+  echo 'tls = "off"' >tls.conf # a flag takes precedence
+  printf '%s\n' "snapshot-entries = 20" "shutdown-delay-ms = 0" | cat - tls.conf >>"$disk/$1.conf"
   blixardd serve --config "$disk/$1.conf" "${@:2}" >>"$disk/log$1" 2>&1 &
   running[$1]=$!
 }
@@ -120,7 +120,8 @@ start_moved() {
   for id in "${!running[@]}"; do stop "$id"; done
   for id in "${moved[@]}"; do
     local peers=(--peer "1=10.0.1.1:7000" --peer "3=10.0.1.3:7000" --peer "4=10.0.1.4:7000")
-    blixardd serve --id "$id" --data-dir "$disk/$id" --shutdown-delay-ms 0 "${peers[@]}" "$@" >>"$disk/log$id" 2>&1 &
+    blixardd serve --id "$id" --data-dir "$disk/$id" --tls off --shutdown-delay-ms 0 "${peers[@]}" "$@" \
+      >>"$disk/log$id" 2>&1 &
     running[$id]=$!
   done
 }

@@ -139,7 +139,7 @@ class Scenario:
         run("mknod -m 666 /dev/net/tun c 10 200")
         for command in "link set lo up", "link add br0 up type bridge", f"address add {BRIDGE}/24 dev br0":
             run(f"ip {command}")
-        Daemon([BUILT / "rpc/daemon/blixardd", "serve", "--id=1", f"--peer=1={BRIDGE}:7000",
+        Daemon([BUILT / "rpc/daemon/blixardd", "serve", "--id=1", f"--peer=1={BRIDGE}:7000", "--tls=off",
                 f"--data-dir={directory}/replica", f"--audit-log={directory}/audit.log"], directory / "replica.log")
         agent = [BUILT / "agent/blixard-agent", f"--endpoints={BRIDGE}:7000", f"--template-dir={self.shared}",
                  "--vcpu=4", "--memory-mib=1024", "--migration-bandwidth-mib=16"]

@@ -56,7 +56,7 @@ peer 2 "peer 2: address localhost:1 is already used by peer 1" localhost:1
 peer 1 "data-dir" http://127.0.0.1:2
 peer 2 "peer 2: \"0.0.0.0:2\" is a wildcard address" 0.0.0.0:2
 # shellcheck disable=SC2086
-expect 1 "data-dir" serve $two --listen 0.0.0.0:1
+expect 1 "data-dir" serve $two --listen 0.0.0.0:1 --tls off
 expect 1 "data-dir" serve --id 1 --peer 1=127.0.0.1:1 --data-dir /proc/none
 [ ! -e d ] || { echo "FAILED: bad flags must leave no directory behind"; failures=$((failures + 1)); }
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "rpc/client/placement_client.h"
 #include "rpc/daemon/reserved_port.h"
 #include "tests/raft/storage/volatile_directory.h"
@@ -69,6 +70,18 @@ TEST_F(EmbeddedServiceTest, CustomScoreDecidesNewPlacementsButNotReplay) {
   Restart(Prefer("b"));
   EXPECT_EQ(Place("second"), "b");
   EXPECT_EQ(NodeOf("first"), "c");
+}
+
+TEST_F(EmbeddedServiceTest, PlaintextBeyondLoopbackNeedsATrustedNetwork) {
+  options_.data_directory = "/proc/none";  // so that nothing ever listens
+  for (std::string* const listener : {&options_.listen, &options_.raft_listen, &options_.http}) {
+    *listener = "0.0.0.0:1";
+    options_.trusted_network = false;
+    EXPECT_TRUE(absl::StartsWith(StartStatus().message(), "tls: required")) << StartStatus();
+    options_.trusted_network = true;
+    EXPECT_EQ(options_.Validate(), absl::OkStatus());
+    listener->clear();
+  }
 }
 
 TEST_F(EmbeddedServiceTest, RejectsInvalidOptions) {
