@@ -21,7 +21,7 @@ install -D -m 0644 -t "$tree/lib/systemd/system" "$root/packaging/blixardd.servi
 install -D -m 0644 -t "$tree/etc/blixard" "$root/packaging/blixardd.conf"
 install -D -m 0644 "$root/packaging/blixard.logrotate" "$tree/etc/logrotate.d/blixard"
 install -D -m 0644 -t "$tree/usr/share/doc/blixard/examples" "$root/packaging/alerts.yml"
-install -D -m 0755 -t "$tree/DEBIAN" "$root"/packaging/{postinst,prerm,postrm}
+install -D -m 0755 -t "$tree/DEBIAN" "$root"/packaging/{preinst,postinst,prerm,postrm}
 printf '%s\n' /etc/blixard/{blixardd.conf,fence.toml} /etc/logrotate.d/blixard >"$tree/DEBIAN/conffiles"
 libraries=$(print_depends "$tree")
 echo "$libraries, python3 (>= 3.11), python3-cryptography"

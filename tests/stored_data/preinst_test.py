@@ -1,0 +1,97 @@
+"""Upgrades with dpkg in a scratch root. The packages have the real programs and preinst, but start no service."""
+import os
+import subprocess
+import tempfile
+from pathlib import Path
+
+from cluster import eventually, issue
+from open_port_test import CLOSED, HOSTS, LOCAL, OPEN
+from private_network import enter_private_network
+from stored_cluster import StoredClusterTest
+
+
+def setUpModule() -> None:
+    enter_private_network().hosts.write_text(HOSTS)
+
+
+class PreinstTest(StoredClusterTest):
+    def setUp(self) -> None:
+        self.work = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.root = self.work / "root"
+        self.config = self.root / "etc/blixard/blixardd.conf"
+        self.config.parent.mkdir(parents=True)
+        (self.root / "var/lib/dpkg").mkdir(parents=True)
+        for version in "1", "2":
+            self.build(version)
+
+    def build(self, version: str) -> None:
+        tree = self.work / version
+        (tree / "usr/bin").mkdir(parents=True)
+        for program in "blixardd", "blixardctl":
+            (tree / "usr/bin" / program).symlink_to(Path(os.environ[program.upper()]).resolve())
+        (tree / "DEBIAN").mkdir(mode=0o755)
+        control = Path("packaging/blixard.control").read_text()
+        (tree / "DEBIAN/control").write_text(f"{control}Version: {version}\nArchitecture: all\n")
+        if version == "2":
+            subprocess.run(["install", "-m", "0755", "packaging/preinst", tree / "DEBIAN"], check=True)
+        subprocess.run(["dpkg-deb", "-Znone", "--build", tree], check=True, capture_output=True)
+
+    def dpkg(self, *words: str | Path) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(["dpkg", f"--root={self.root}", f"--log={self.work}/log", "--force-script-chrootless",
+                               "--force-bad-path", "--force-unsafe-io", *words], capture_output=True, text=True)
+
+    def upgrade(self, lines: str) -> str:
+        """Returns the refusal, or "" after an upgrade."""
+        self.assertEqual(self.dpkg("--install", self.work / "1.deb").returncode, 0)
+        self.config.write_text(f'id = 1\ndata-dir = "/var/lib/blixard"\n{lines}')
+        done = self.dpkg("--install", self.work / "2.deb")
+        status = self.dpkg("--status", "blixard").stdout
+        self.assertIn("Status: install ok installed", status)
+        self.assertIn(f"Version: {1 if done.returncode else 2}", status)
+        return done.stderr if done.returncode else ""
+
+    def enable_tls(self) -> dict[str, str]:
+        issue(self.config.parent, "replica", "IP:127.0.0.1")
+        return {"tls-ca": "replica-ca.pem", "tls-peer-ca": "replica-ca.pem", "tls-cert": "replica.pem",
+                "tls-key": "replica.key"}
+
+    def test_refuses_what_the_new_replica_would_refuse_and_prints_a_cure_that_works(self) -> None:
+        for lines in OPEN:
+            with self.subTest(lines):
+                self.assertIn('\n  tls = "off"\n', self.upgrade(lines))
+                self.assertEqual(self.upgrade(lines + '  tls = "off"'), "")
+
+    def test_accepts_loopback_and_tls(self) -> None:
+        tls = 'tls = "only"\n' + "".join(f'{name} = "{file}"\n' for name, file in self.enable_tls().items())
+        for lines in *CLOSED, OPEN[0] + tls:
+            with self.subTest(lines):
+                self.assertEqual(self.upgrade(lines), "")
+
+    def test_refuses_an_invalid_file(self) -> None:
+        self.assertIn(f"{self.config}:4: unknown setting", self.upgrade(LOCAL + "colour = 1"))
+
+    def test_first_installation_checks_nothing(self) -> None:
+        self.config.write_text(OPEN[0])
+        self.assertEqual(self.dpkg("--install", self.work / "2.deb").returncode, 0)
+
+    def test_hold_level_is_refused_only_in_a_running_cluster_below_level_8(self) -> None:
+        files = self.enable_tls()
+        self.unpack("0.6.0", "snapshot")
+        peers = "peer = " + str([f"{id}={address}" for id, address in self.address.items()]).replace("'", '"') + "\n"
+        held = peers + "hold-level = true\n"
+        secured = held + 'tls = "only"\n' + "".join(f'{name} = "{file}"\n' for name, file in files.items())
+        self.assertEqual(self.upgrade(held), "")
+
+        self.start_replicas("--hold-level", "--tls=only",
+                            *(f"--{name}={self.config.parent / file}" for name, file in files.items()))
+        eventually(lambda: "Remove hold-level" in self.upgrade(secured))
+        self.kill_replicas()
+
+        self.start_replicas("--hold-level")
+        eventually(lambda: "feature level 7" in self.upgrade(held))
+        self.assertEqual(self.upgrade(peers), "")
+        self.kill_replicas()
+
+        self.start_replicas()
+        eventually(lambda: self.client.get_feature_level() >= 8)
+        self.assertEqual(self.upgrade(held), "")
