@@ -29,6 +29,7 @@ absl::Status Damaged(const std::string& path, absl::string_view what) {
 absl::StatusOr<std::unique_ptr<BackupWriter>> BackupWriter::Create(raft::FileSystem& files,
                                                                    const std::string& path) {
   auto writer = std::unique_ptr<BackupWriter>(new BackupWriter(files, path));
+  files.Remove(writer->unfinished()).IgnoreError();  // a leftover would pass on its permissions
   auto file = files.Open(writer->unfinished(), raft::OpenMode::kCreate);
   if (!file.ok()) return file.status();
   writer->file_ = *std::move(file);

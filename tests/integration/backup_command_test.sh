@@ -25,17 +25,29 @@ expect 2 "duplicate replica ID 1" "$ctl" backup restore one.backup --to data --p
 expect 0 "restored to data" "$ctl" backup restore one.backup --to data --peer 1=127.0.0.1:7001
 expect 1 "holds a replica" "$ctl" backup restore one.backup --to data --peer 1=127.0.0.1:7001
 
+same() { # WHAT WANT GOT
+  [ "$2" = "$3" ] || { echo "FAILED: $1: want $2, got $3"; failures=$((failures + 1)); }
+}
+
 # The latest two stay, and what somebody else put there.
 name_endpoints
-mkdir many
-touch many/notes many/blixard-20200101T000000Z.backup many/blixard-20210101T000000Z.backup
 expect 0 "saved and verified many/blixard-" "$ctl" backup save --folder many --keep 2
-kept=$(cd many && ls -- *)
-case $kept in
-  blixard-20210101T000000Z.backup*blixard-20*Z.backup*notes) ;;
-  *)
-    echo "FAILED: want the latest two backups and notes, got $kept"
-    failures=$((failures + 1))
-    ;;
-esac
+first=$(ls many)
+suffix=${first#*Z}
+mv "many/$first" "many/blixard-20200101T000000Z$suffix"
+touch many/notes "many/blixard-20210101T000000Z$suffix"
+new=$("$ctl" backup save --folder many --keep 2 | grep -o 'many/[^:]*')
+same "the latest two and notes" "many/blixard-20210101T000000Z$suffix $new many/notes" "$(echo many/*)"
+
+# The new one stays, although a clock was ahead.
+mkdir ahead
+touch ahead/blixard-2099010{1,2}T000000Z"$suffix"
+new=$("$ctl" backup save --folder ahead --keep 2 | grep -o 'ahead/[^:]*')
+same "the new backup and one other" "$new ahead/blixard-20990102T000000Z$suffix" "$(echo ahead/*)"
+
+# Only the owner reads a backup, also over an earlier file or an interrupted one.
+install -m 0644 /dev/null earlier.backup
+install -m 0644 /dev/null interrupted.backup.unfinished
+for name in earlier interrupted; do expect 0 "saved" "$ctl" backup save "$name.backup"; done
+same "modes" "600 600 600 600" "$(stat -c %a one.backup "$new" earlier.backup interrupted.backup | xargs)"
 exit "$((failures > 0))"
