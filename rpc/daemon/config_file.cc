@@ -151,7 +151,9 @@ absl::Status Set(const CLI::ConfigItem& item, const Statement& statement, CLI::A
   }
   if (option->count() > 0) return absl::OkStatus();
   try {  // CLI11 reports by throwing
-    option->add_result(item.inputs);
+    const bool is_negation = option->check_fname(item.name) && item.inputs.size() == 1;
+    option->add_result(is_negation ? std::vector{option->get_flag_value(item.name, item.inputs[0])}
+                                   : item.inputs);
     option->run_callback();
   } catch (const CLI::Error& error) {
     return absl::InvalidArgumentError(error.what());
@@ -162,11 +164,13 @@ absl::Status Set(const CLI::ConfigItem& item, const Statement& statement, CLI::A
 // The settings of a file so far.
 class Settings {
  public:
-  // CLI11 would take the first value, or both for a list.
-  absl::Status Note(const CLI::ConfigItem& item, const Statement& statement) {
+  // CLI11 would take the first value, or both for a list. A flag and its negation are one setting.
+  absl::Status Note(const CLI::ConfigItem& item, const Statement& statement,
+                    const CLI::App& command) {
+    const CLI::Option* const option = command.get_option_no_throw("--" + item.fullname());
     Seen now{.line = statement.line, .values = absl::StrJoin(item.inputs, ",")};
-    const auto [before, fresh] = seen_.emplace(item.fullname(), now);
-    if (fresh) return absl::OkStatus();
+    const auto [before, fresh] = seen_.emplace(option, now);
+    if (fresh || option == nullptr) return absl::OkStatus();
     return absl::InvalidArgumentError(absl::StrCat(item.fullname(), ": set to ", now.values,
                                                    ", but already set to ", before->second.values,
                                                    " in line ", before->second.line));
@@ -177,7 +181,7 @@ class Settings {
     size_t line = 0;
     std::string values;
   };
-  std::map<std::string, Seen> seen_;
+  std::map<const CLI::Option*, Seen> seen_;
 };
 
 }  // namespace
@@ -190,7 +194,7 @@ absl::Status ReadConfigFile(const std::string& path, CLI::App& command) {
     for (CLI::ConfigItem& item : Parse(statement)) {
       FindInputFile(path, item);
       absl::Status done = CheckValue(statement);
-      done.Update(settings.Note(item, statement));
+      done.Update(settings.Note(item, statement, command));
       if (done.ok()) done = Set(item, statement, command);
       if (!done.ok()) {
         return absl::InvalidArgumentError(

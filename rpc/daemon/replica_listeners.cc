@@ -59,8 +59,8 @@ grpc::Status ReplicaServer::Parts::Admit(CallContext& call) {
   if (admitted.ok() && options.no_tenant_disk_forget && !call.tenant.empty() &&
       call.head().path() == "/blixard.v1.Operations/ForgetDisks") {
     admitted = {grpc::StatusCode::PERMISSION_DENIED,
-                "forgetting disks requires the role operator (--no-tenant-disk-forget); release "
-                "them, or ask an operator"};
+                "forgetting disks requires the role operator, unless the replicas have "
+                "--tenant-disk-forget; release them, or ask an operator"};
   }
   if (admitted.ok()) return admitted;
   if (admitted.error_code() == grpc::StatusCode::RESOURCE_EXHAUSTED && IsWrite(call.head()) &&

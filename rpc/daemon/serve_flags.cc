@@ -79,9 +79,10 @@ void AddTls(CLI::App& command, ServeFlags& flags) {
   command.add_option("--tokens", flags.service.tls.tokens,
                      "Bearer token file. Each line has the SHA-256 of a token, a role (viewer, "
                      "operator, tenant:NAME or node:NAME) and a client name");
-  command.add_flag("--no-tenant-disk-forget", flags.service.no_tenant_disk_forget,
-                   "Deny disk forget to the role tenant, so that kept disks count toward its quota "
-                   "until they are released. Set it on all replicas");
+  command.add_flag("--tenant-disk-forget,!--no-tenant-disk-forget", flags.tenant_disk_forget,
+                   "Allow disk forget to the role tenant, which can then fill the storage beyond "
+                   "its quota. Set it on all replicas. Default: only operators forget disks, "
+                   "as with --no-tenant-disk-forget");
   command.add_option("--audit-log", flags.service.audit_log,
                      "Audit log file: one JSON line per write, with caller, request and result. "
                      "Default: disabled");
@@ -165,6 +166,7 @@ absl::StatusOr<EmbeddedServiceOptions> ServeFlags::Parse() const {
   options.id = raft::ReplicaId{id};
   options.tls.mode = ModeOf(tls);
   options.trusted_network = tls == "off";
+  options.no_tenant_disk_forget = !tenant_disk_forget;
   options.scheduler_cache_bytes = scheduler_cache_mib * kMib;
   if (id == 0) return absl::InvalidArgumentError("--id is required");
   for (const std::string& peer : peers) {

@@ -23,6 +23,7 @@ struct ServeFlags {
   std::vector<std::string> peers;           // ID=HOST:PORT
   std::vector<std::string> raft_addresses;  // ID=HOST:PORT
   std::string tls;                          // empty: not set
+  bool tenant_disk_forget = !service.no_tenant_disk_forget;
   uint64_t scheduler_cache_mib = service.scheduler_cache_bytes >> 20;
 
   // Adds an option for each; `command` must not outlive this object.

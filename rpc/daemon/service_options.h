@@ -122,7 +122,7 @@ struct EmbeddedServiceOptions {
   uint64_t shutdown_delay_ms = 0;
 
   // Denies ForgetDisks to the role tenant, which could otherwise fill storage beyond its quota.
-  bool no_tenant_disk_forget = false;
+  bool no_tenant_disk_forget = true;
 
   // Lead only while no other voter can (docs/setup.md). A maintenance command waits meanwhile.
   bool tie_breaker = false;

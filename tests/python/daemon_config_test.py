@@ -29,6 +29,13 @@ class DaemonConfigTest(unittest.TestCase):
         for value, path in (('"/my data" # note', "/my data"), ('"/a;b"', "/a;b"), ("/a~b$c", "/a~b$c")):
             self.assertIn(path, self.check(f"data-dir = {value}").stdout)
 
+    def test_a_setting_and_its_negation_are_one_setting(self):
+        for line, value in (("", "false"), ("tenant-disk-forget = true", "true"), ("no-tenant-disk-forget", "false"),
+                            ("no-tenant-disk-forget = true", "false"), ("no-tenant-disk-forget = false", "true")):
+            self.assertIn(f"\ntenant-disk-forget={value}\n", self.check(f'data-dir = "d"\n{line}').stdout, line)
+        for lines in "no-tenant-disk-forget = false\ntenant-disk-forget = false", "no-tenant-disk-forget = maybe":
+            self.assertEqual(self.check(f'data-dir = "d"\n{lines}').returncode, 2, lines)
+
     def test_missing_input_file_is_found_beside_the_config_file(self):
         issue(self.directory, "replica", "IP:127.0.0.1")
         done = self.check('data-dir = "data"\ntls = "only"\ntls-ca = "replica-ca.pem"\ntls-cert = "replica.pem"\n'

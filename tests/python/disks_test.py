@@ -69,10 +69,24 @@ class DisksTest(ClusterTest):
         self.client.forget_disks(disks)
         self.ctl(create)
 
-    def test_operator_can_deny_forgetting_to_tenants(self) -> None:
-        self.start_with_tls("--no-tenant-disk-forget")
+    def start_with_tenants(self, *flags: str) -> None:
+        self.start_with_tls(*flags)
         self.add_host(grpc.ssl_channel_credentials(
             *((self.files / name).read_bytes() for name in ("replica-ca.pem", "client.key", "client.pem"))))
+
+    def test_operator_can_allow_forgetting_to_tenants(self) -> None:
+        self.start_with_tenants("--tenant-disk-forget")
+        self.connect_as("tenant:shop").forget_disks(vm_id=self.keep("shop"))
+        self.assertFalse(list(self.client.list_disks(states=["KEPT"])))
+
+    def test_only_operators_forget_disks_by_default(self) -> None:
+        self.check_only_operators_forget()
+
+    def test_operator_can_deny_forgetting_to_tenants(self) -> None:
+        self.check_only_operators_forget("--no-tenant-disk-forget")
+
+    def check_only_operators_forget(self, *flags: str) -> None:
+        self.start_with_tenants(*flags)
         first, second = self.keep("shop"), self.keep("shop")
         tenant = self.connect_as("tenant:shop")
         self.assertRaisesRegex(errors.PermissionDeniedError, "role operator", tenant.forget_disks, vm_id=first)
@@ -122,9 +136,7 @@ class DisksTest(ClusterTest):
         self.client.wait(waiting)
 
     def test_tenant_ends_only_its_own(self) -> None:
-        self.start_with_tls()
-        self.add_host(grpc.ssl_channel_credentials(
-            *(path.read_bytes() for path in (self.ca, self.files / "client.key", self.files / "client.pem"))))
+        self.start_with_tenants("--tenant-disk-forget")
         foreign, own = self.keep("shop"), self.keep("default")
         tenant, viewer = self.connect_as("tenant:default"), self.connect_as("viewer")
         self.assertEqual([each.vm_id for each in tenant.list_disks()], [own])

@@ -143,10 +143,12 @@ void AddDiskCommand(CLI::App& app, CommandContext& context) {
                           ReleaseDisks);
   flags->run.AddAll(release);
   release.remove_option(release.get_option("--auto-confirm"));  // it has no step for an owner
-  CLI::App& forget = add("forget", "Stop listing and booking the kept disks of a deleted VM",
-                         "The disks stay on the storage, and can no longer be released.\n\n"
-                         "Example:\n  blixardctl disk forget 17",
-                         ForgetDisks);
+  CLI::App& forget =
+      add("forget", "Stop listing and booking the kept disks of a deleted VM",
+          "The disks stay on the storage, and can no longer be released. A tenant may "
+          "do this only if the replicas have --tenant-disk-forget.\n\n"
+          "Example:\n  blixardctl disk forget 17",
+          ForgetDisks);
   flags->run.AddDryRun(forget);
   for (CLI::App* const command : {&release, &forget}) {
     command->add_option("id", flags->id, "ID of the deleted VM, as disk list shows it")
