@@ -104,6 +104,10 @@ void CheckFlagValues(const CLI::App& app, const std::vector<std::string>& words)
     if (flag == nullptr || flag->get_items_expected_min() == 0 || has_value) continue;
     const std::string name = flag->get_name();
     const std::string& value = words[++i];
+    // Their default is another cluster, another tenant or other objects.
+    const bool selects = name == "--context" || name == "--tenant" || flag->check_lname("selector");
+    if (selects && (value.empty() || words[i - 1].ends_with('=')))
+      throw CLI::ValidationError(name + " has an empty value; check for an unset variable");
     if (value.empty()) PrintWarning(name + " has an empty value; check for an unset variable");
     if (FindNamedFlag(command, value) != nullptr) {
       throw CLI::ValidationError(

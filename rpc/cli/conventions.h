@@ -13,8 +13,9 @@ namespace blixard::rpc {
 // Adds the commands help, version and completion, and the aliases. Call it after all others.
 void AddConventions(CLI::App& app);
 
-// Catches unset shell variables in `words`, the arguments that `app` has parsed. Warns of an empty
-// value, and throws CLI::ValidationError if a flag has taken the next flag for its value.
+// Catches unset shell variables in `words`, the arguments that `app` has parsed. Throws
+// CLI::ValidationError if a flag has taken the next flag for its value, or if a context, tenant or
+// selector is empty. Warns of any other empty value.
 void CheckFlagValues(const CLI::App& app, const std::vector<std::string>& words);
 
 // Throws CLI::ValidationError if the parsed command cannot print the chosen output format.

@@ -115,6 +115,8 @@ class TargetRunner {
   absl::StatusOr<TargetObject> Split(const std::string& word) const {
     const size_t slash = word.find('/');
     if (slash == std::string::npos) return TargetObject{tenant(), word};
+    if (slash == 0 && targets_.kind == ObjectKind::kVm)
+      return absl::InvalidArgumentError(word + " has an empty tenant; check for an unset variable");
     TargetObject object = {word.substr(0, slash), word.substr(slash + 1)};
     const bool has_flag =
         std::ranges::count(command_.parse_order(), command_.get_option("--tenant")) > 0;

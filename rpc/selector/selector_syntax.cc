@@ -80,10 +80,14 @@ class Scanner {
     return word;
   }
 
-  // Returns the text up to one of `ends` if it is plain, or else a word.
+  // Returns the text up to one of `ends` if it is plain, or else a word. An empty value needs
+  // quotes, because "env!=$UNSET" would match nearly everything.
   std::string TakeValue(absl::string_view ends) {
-    At("");
-    return TakePlainText(std::min(rest_.find_first_of(ends), rest_.find("||")), IsLabelValueByte);
+    const bool is_quoted = At("\"");
+    std::string value =
+        TakePlainText(std::min(rest_.find_first_of(ends), rest_.find("||")), IsLabelValueByte);
+    if (value.empty() && !is_quoted) Expected("a value (\"\" for an empty one)");
+    return value;
   }
 
   std::string TakeTaintValue() {
@@ -214,8 +218,9 @@ std::string FormatWord(const std::string& word) {
 std::string FormatExpression(const LabelExpression& expression) {
   const std::string& key = expression.key;
   const std::string values =
-      absl::StrJoin(expression.values, ",",
-                    [](std::string* out, const std::string& value) { *out += FormatWord(value); });
+      absl::StrJoin(expression.values, ",", [](std::string* out, const std::string& value) {
+        *out += value.empty() ? "\"\"" : FormatWord(value);
+      });
   const bool is_set = expression.values.size() != 1;
   switch (expression.op) {
     case LabelOperator::kIn:

@@ -114,10 +114,11 @@ class ClientTest(ClusterTest):
         self.assertEqual(self.client.get_operation(id=response.operation.id).state, v1.Operation.SUCCEEDED)
 
     def test_selector_means_what_it_does_in_blixardctl(self):
-        for text in ("zone=x", "zone!=x", "zone in (x, y),!gpu", "zone notin (x)", "gpu", "cores>8", "cores<8"):
+        for text in ("zone=x", "zone!=x", "zone in (x, y),!gpu", "zone notin (x)", "gpu", "cores>8", "cores<8",
+                     'gpu=""', 'gpu!=""', 'zone notin (x, "")'):
             found = self.client.list_nodes(labels=blixard.selector(text))
             self.assertEqual([node.name for node in found], self.ctl(f"node list -o name -l '{text}'").split(), text)
-        for text in ("", "a,", "a in (b", "a b"):
+        for text in ("", "a,", "a in (b", "a b", "a!=", "a=,b", "a in ()", "a notin (b,)"):
             self.assertRaises(ValueError, blixard.selector, text)
 
     def test_version_is_that_of_the_programs(self):

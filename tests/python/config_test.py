@@ -45,6 +45,11 @@ class ConfigTest(unittest.TestCase):
                 config = resolve(Config(endpoints), context)
                 self.assertEqual((*config.addresses, config.tenant, config.tls_ca), expected)
 
+    def test_empty_context_is_not_the_current_one(self):
+        self.context("add", "current", "--endpoints", CURRENT)
+        self.context("use", "current")
+        self.assertRaisesRegex(ConfigError, "context is empty", Client, context="")
+
     def test_contexts_file_may_use_camel_case(self):
         self.write_contexts('{"inUse": "a", "contexts": [{"name": "a", "endpoints": ["[::1]:1"], "tlsCa": "ca"}]}')
         self.assertEqual(resolve(Config(), None), Config(["[::1]:1"], tls_ca="ca"))

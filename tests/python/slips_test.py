@@ -59,11 +59,22 @@ class CommandLineTest(SlipCase):
         self.assertIn("of cluster lab ", self.prompt("vm delete db --context lab"))
 
     def test_empty_value_warns(self) -> None:
-        for flag in "--node", "--tenant":
-            self.assertIn(f"{flag} has an empty value", self.warnings(f"vm list {flag} ''"))
+        self.assertIn("--node has an empty value", self.warnings("vm list --node ''"))
         self.assertIn('--node= takes "a"', self.warnings("vm list --node= a"))
-        self.assertIn("--context has an empty value", self.warnings("--context '' vm list"))
         self.assertEqual(self.warnings("vm list --node a --stale"), "")
+
+    def test_unset_variable_selects_nothing(self) -> None:
+        for words in ("vm delete db --tenant ''", "vm delete --tenant= default db", "--context '' vm delete db",
+                      "vm delete db --context ''", "vm delete /db", "vm delete -l ''", "vm delete --selector= '!x'",
+                      "vm delete -l env!=", "vm delete -l 'env notin ()'", "vm list --tenant ''",
+                      "--endpoints '' vm delete db", "vm delete db --tenant=", "context add c --tenant ''"):
+            with self.subTest(words):
+                self.assertEqual(self.run_ctl(words, capture_output=True).returncode, 2)
+                self.client.get_vm(name="db")
+
+    def test_empty_label_is_selected_with_quotes(self) -> None:
+        self.client.create_vm(name="blank", resources=SMALL, labels={"env": ""})
+        self.assertEqual(self.ctl("""vm list -o name -l 'env=""'"""), "blank\n")
 
     def test_flag_is_not_taken_for_a_value(self) -> None:
         for words in ("--remove-label --dry-run", "--remove-label= --dry-run", "--label --output=json",

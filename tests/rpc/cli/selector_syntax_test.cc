@@ -34,9 +34,9 @@ TEST(SelectorSyntaxTest, ValidSelectorsRoundTrip) {
   for (const auto& [text, canonical] : Cases{{" x = y , z == w ", "x=y,z=w"},
                                              {"x in (y),z in(w)", "x=y,z=w"},
                                              {"x notin ( a , b )", "x notin (a,b)"},
-                                             {"x=,y!=", "x=,y!="},
-                                             {"x in ()", "x="},
-                                             {"x in (a,)", "x in (a,)"},
+                                             {R"(x="",y!="")", R"(x="",y!="")"},
+                                             {R"(x in (""))", R"(x="")"},
+                                             {R"(x in (a,""))", R"(x in (a,""))"},
                                              {"! x, y", "!x,y"},
                                              {"cost > -2,cost<4", "cost>-2,cost<4"},
                                              {"in in (in,notin)", "in in (in,notin)"},
@@ -74,6 +74,14 @@ TEST(SelectorSyntaxTest, RejectsEverythingElse) {
         "x=a*",       "x=~a",      "x=a or x=b", "x||",          "||x",      "(x)",
         "x:y",        "x=\"a",     "x='a'",      "ü=1",          "x=\xff"}) {
     EXPECT_TRUE(absl::IsInvalidArgument(ParseSelector(text).status())) << text;
+  }
+}
+
+TEST(SelectorSyntaxTest, RejectsAnEmptyValueWithoutQuotes) {
+  for (const char* text : {"x=", "x!=", "x== ,y", "x!=||y", "x in ()", "x notin (a,)"}) {
+    EXPECT_THAT(std::string(ParseSelector(text).status().message()),
+                testing::HasSubstr("expected a value"))
+        << text;
   }
 }
 
