@@ -69,7 +69,7 @@ def manifest(cluster: Inventory) -> str:
     mac_prefix = f"{cluster.random_id[0]}a:{cluster.random_id[1:3]}"
     nodes = "".join(f"\n  - {_manifest_node(host)}" for host in hosts) or " []"
     return f"""\
-# Applying this file again resets the labels, taints and settings that were changed with commands.
+# Applying this file again resets the labels, taints and listed settings that were changed with commands.
 # Apply it once, when the agents have registered their hosts. blixard-setup never changes it.
 name: "{cluster.name}"
 settings:

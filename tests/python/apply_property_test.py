@@ -25,11 +25,11 @@ VALUES: dict[str, dict[str, list[Any]]] = {
             "pools": [None, "p=5"], "stopped": [True], "wait": [True]},
     "nodes": {"vcpu": [4, 8], "memory": [8, 16], "disk": [None, 100, "unknown"], "gpus": [None, "T4"],
               "numa_cells": [None, 2], "labels": [{"zone": "north"}, {"zone": "south"}], "taints": [None, "x"],
-              "reserved": [None, {"vcpu": 3}], "reserved_for": [None, "shop"], "overcommit": [None, {"vcpu": 2}]},
+              "reserved": [None, {"vcpu": 3}], "reserved_for": [[], "shop"], "overcommit": [None, {"vcpu": 2}]},
     "pools": {"capacity": [None, 5, 70], "default_storage": [None, True], "nodes": [None, "zone=north"]},
     "tenants": {"quota": [None, {"vcpu": 6}, {"vms": 3}], "max_priority": [None, 1], "max_pending": [None, 0]},
     "groups": {"rules": [{"apart": "node"}, {"together": "node"}, {"spread": "zone"}], "max_unavailable": [None, 0]},
-    "settings": {"failover_reserve_percent": [None, 50], "max_pending": [None, 0]},
+    "settings": {"failover_reserve_percent": [None, 50], "max_pending": [200_000, 0]},
 }
 EDITS = ["resize", "add", "retire", "exchange", "unplug"] * 2 + ["drop", *VALUES]
 COMMANDS = ["node cordon a", "pool set ceph --default-storage",

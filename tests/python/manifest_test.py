@@ -114,8 +114,9 @@ class ManifestTest(ClusterTest):
     def test_dropped_attributes_are_removed(self):
         self.apply(NAMED + EVERY_KEY)
         bare = NAMED + """
-settings: {}
+settings: {lease_seconds: 40}
 nodes: [{name: a, vcpu: 32, memory: 128, disk: 1TiB, labels: {zone: north}, numa_cells: 2, gpus: ["T4:2"],
+         reserved_for: [],
          gpu_cells: [0, 1], resources: [licence=4], cell_resources: ["hugepages-2Mi=4096,4096"]}]
 pools: [{name: ceph}]
 tenants: [{name: shop}]
@@ -129,6 +130,29 @@ vms: [{name: v, tenant: shop, vcpu: 1, memory: 2, disk: 10, numa_cells: 1}]
                     "pinned", "app:", "ssd", ": 41"):
             self.assertNotIn(key, exported)
         self.assertEqual(self.client.get_vm(name="v", tenant="shop").needs.storage_pool, "ceph")
+
+    def test_omitted_settings_are_kept_and_named(self):
+        self.apply("name: site\nsettings: {balancer_mode: apply, migration_timeout_seconds: 14400}")
+        said = self.apply("name: web\nsettings: {lease_seconds: 15}", "1 updated", "kept balancer_mode at apply",
+                          "kept migration_timeout_seconds at 14400")
+        self.assertEqual(said.count("kept"), 2, said)
+        settings = self.client.get_settings().settings
+        self.assertEqual((settings.lease_seconds, settings.migration_timeout_seconds, settings.balancer_mode,
+                          settings.load_aware_placement), (15, 14400, settings.APPLY, True))
+        self.ctl("diff -f -", stdin="settings: {}")
+        self.assertNotIn("kept", self.apply("settings: {balancer_mode: off, migration_timeout_seconds: 1800, "
+                                            "lease_seconds: 40}", "1 updated"))
+        self.assertFalse(self.client.get_settings().settings.load_aware_placement)
+
+    def test_omitted_reserved_for_is_kept_and_named(self):
+        node = "nodes: [{name: a, vcpu: %d, memory: 8, %s}]"
+        self.apply(node % (8, ""))
+        self.ctl("node set a --reserved-for red")
+        for text, updated in (node % (8, ""), 0), (node % (9, ""), 1), (node % (9, "reserved_for: null"), 0):
+            self.apply(text, "kept reserved_for at red", f"{updated} updated")
+            self.assertEqual(self.client.get_node(name="a").traits.tenants, ["red"])
+        self.assertNotIn("kept", self.apply(node % (9, "reserved_for: []"), "1 updated"))
+        self.assertEqual(self.client.get_node(name="a").traits.tenants, [])
 
     def test_placement_cordons_and_reported_hardware_are_kept(self):
         self.apply(NODES + vms("v"))

@@ -235,8 +235,8 @@ void AddApplyCommands(CLI::App& app, CommandContext& context) {
   flags->confirmation.AddTo(apply);
   apply.footer(
       "Checks the whole file first, and removes the attributes that it omits. Leaves placement, "
-      "power states, cordons, the hardware that agents report and the safeguards that others have "
-      "set alone. blixardctl export shows the format.\n\n"
+      "power states, cordons, omitted settings and reserved_for, the hardware that agents report "
+      "and the safeguards that others have set alone. blixardctl export shows the format.\n\n"
       "Examples:\n  blixardctl apply -f cluster.yaml --await\n"
       "  blixardctl apply -f nodes.yaml -f vms.yaml --prune\n"
       "  blixardctl apply -f manifests/ --check");

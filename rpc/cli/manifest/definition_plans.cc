@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "rpc/cli/manifest/manifest_writer.h"
 #include "rpc/cli/manifest/object_changes.h"
 #include "rpc/cli/manifest/objects.h"
 #include "rpc/cli/manifest/plan_builder.h"
@@ -28,6 +30,21 @@ v1::Precondition PreconditionIn(const auto& objects, const auto& key) {
   return absent;
 }
 
+// Names the settings that the file omits and that are not the default, apart from the safeguards.
+void WarnOfKeptSettings(PlanBuilder& builder, const v1::ClusterSettings& live,
+                        const v1::ClusterSettings& stated) {
+  v1::ClusterSettings defaults = DefaultSettings();
+  defaults.set_load_aware_placement(live.balancer_mode() == v1::ClusterSettings::APPLY);
+  defaults.set_mac_prefix(live.mac_prefix());
+  defaults.set_failover_reserve_percent(live.failover_reserve_percent());
+  const Attributes in_file = ListAttributes(stated);
+  for (const Detail::Field& field : Compare(live, defaults).fields) {
+    if (in_file.contains(field.path())) continue;
+    builder.Warn(absl::StrCat("kept ", field.path(), " at ", field.before(),
+                              ", since the file omits it; the default is ", field.after()));
+  }
+}
+
 // Sends only what differs.
 void PlanSettings(PlanBuilder& builder, const v1::ClusterSettings& stated) {
   builder.Begin(MakeDetail("settings", "", ""), &stated);
@@ -40,8 +57,10 @@ void PlanSettings(PlanBuilder& builder, const v1::ClusterSettings& stated) {
     request.mutable_settings()->set_failover_reserve_percent(reserve);
     builder.AdoptSafeguard(read.failover_reserve_set_by(), request);
   }
-  v1::ClusterSettings& wanted = *request.mutable_settings() = DefaultSettings();
-  wanted.set_load_aware_placement(stated.balancer_mode() == v1::ClusterSettings::APPLY);
+  WarnOfKeptSettings(builder, live, stated);
+  v1::ClusterSettings& wanted = *request.mutable_settings() = live;
+  wanted.set_mac_prefix(0);
+  wanted.set_failover_reserve_percent(0);
   wanted.MergeFrom(stated);
   if (live.mac_prefix() != 0 && wanted.mac_prefix() == 0 &&
       builder.KeepsSafeguard("mac_prefix", read.mac_prefix_set_by(), "cluster settings"))
@@ -60,8 +79,8 @@ void PlanSettings(PlanBuilder& builder, const v1::ClusterSettings& stated) {
       v1::ClusterSettings::GetReflection()->ClearField(&wanted, field);
   }
   if (differences.HasAny({"failover_reserve_percent", "max_pending", "mac_prefix",
-                          "recovery_hold_seconds", "load_aware_placement", "load_interval_seconds",
-                          "default_policy"}))
+                          "recovery_hold_seconds", "balancer_mode", "load_aware_placement",
+                          "load_interval_seconds", "default_policy"}))
     builder.MarkEnabler();
   builder.Update(kSettings, differences, {request});
 }
@@ -94,6 +113,11 @@ void PlanNode(PlanBuilder& builder, const Node& stated) {
     builder.plan.warnings.Add(
         "kept the hardware that the agent reports, which differs from the file", stated.name());
   KeepReplicaLabel(builder, live.traits().labels(), labels);
+  if (!live.traits().tenants().empty() && !builder.files.HasKey(stated, "reserved_for")) {
+    *wanted.mutable_traits()->mutable_tenants() = live.traits().tenants();
+    builder.Warn(absl::StrCat("kept reserved_for at ", absl::StrJoin(live.traits().tenants(), ", "),
+                              ", since the file omits it; write [] to clear it"));
+  }
   Differences differences = Compare(FromApi(live), FromApi(wanted));
   if (!differences.keys.empty()) builder.MarkEnabler();
   if (builder.PlanOwner(live.traits().labels(), labels, differences))

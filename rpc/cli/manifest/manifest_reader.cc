@@ -220,7 +220,8 @@ ManifestReader::Source ManifestReader::ReadObject(const Value& from, const std::
     ReadField(child, child_path, *field, object);
     source.keys.push_back({.position = PositionOf(child),
                            .field_index = static_cast<uint16_t>(field->index()),
-                           .is_valid = failures_ == before});
+                           .is_valid = failures_ == before,
+                           .is_null = child.kind == ValueKind::kNull});
   });
   return source;
 }
@@ -308,6 +309,13 @@ void ManifestReader::Report(Position at, absl::string_view path, absl::string_vi
 ManifestReader::Location ManifestReader::Locate(const Message& object) const {
   const Position& at = sources_.at(&object).position;
   return {.file = paths_[at.file], .line = at.line};
+}
+
+bool ManifestReader::HasKey(const Message& object, const std::string& key) const {
+  const int index = object.GetDescriptor()->FindFieldByName(key)->index();
+  return std::ranges::any_of(sources_.at(&object).keys, [&](const Key& each) {
+    return each.field_index == index && !each.is_null;
+  });
 }
 
 void ManifestReader::AddError(const Message& object, absl::string_view problem) {

@@ -61,8 +61,10 @@ class ManifestReader {
   const std::string& origin() const { return origin_; }
   const inventory::Warnings& warnings() const { return warnings_; }
 
-  // For these two, `object` is manifest(), its settings, or an element of one of its sections.
+  // For these three, `object` is manifest(), its settings, or an element of one of its sections.
   Location Locate(const Message& object) const;
+  // Tells an empty list from an omitted one.
+  bool HasKey(const Message& object, const std::string& key) const;
   // If `problem` starts with a key of the object, as in "memory: ...", it gets that key's line. It
   // is dropped if the key's value could not be read, since it then only follows from that error.
   void AddError(const Message& object, absl::string_view problem);
@@ -85,6 +87,7 @@ class ManifestReader {
     Position position{};
     uint16_t field_index = 0;
     bool is_valid = true;
+    bool is_null = false;
   };
   struct Source {
     Position position{};
