@@ -1,10 +1,13 @@
 // How a ReplicaServer checks itself, and reports its health and metrics.
 #include <glog/logging.h>
 
+#include <chrono>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "raft/storage/descriptor_shortage.h"
+#include "raft/storage/posix_file.h"
 #include "raft/storage/wal_options.h"
 #include "rpc/client/state_differences.h"
 #include "rpc/daemon/process_log.h"
@@ -15,6 +18,9 @@
 
 namespace blixard::rpc {
 namespace {
+
+// Two of these must fit into the bound of guarantee 8.
+constexpr auto kDiskProbeInterval = std::chrono::seconds(5);
 
 // What is wrong in memory alone is read anew at the next start; what is on the disk comes again.
 absl::Status WrongState(const StateDifference& difference, const std::string& data_directory) {
@@ -31,6 +37,8 @@ void ReplicaServer::Parts::StartChecks() {
   health.emplace(*server, admission->load());
   log.emplace(find_address);
   self_checker.emplace(SelfCheck::kPollInterval, [this] { CheckSelf(); });
+  disk_prober.emplace(kDiskProbeInterval,
+                      self_check->watchdog().Watch("the disk probe", [this] { ProbeDisk(); }));
   status_poller.emplace(
       std::chrono::seconds(1),
       self_check->watchdog().Watch("the status poller", [this] { PollStatus(); }));
@@ -71,6 +79,20 @@ void ReplicaServer::Parts::CheckSelf() {
   // Not more often, because the other replicas may be stalled too.
   next_transfer_at = now + std::chrono::seconds(options.stall_timeout_s);
   replica.Request({.kind = raft::ReplicaRequest::Kind::kTransfer});
+}
+
+// An idle replica writes no log, so it would count toward the failure tolerance on a broken disk.
+// As for the log, an error stops the replica, but a shortage of space or descriptors does not.
+void ReplicaServer::Parts::ProbeDisk() {
+  const raft::LogIndex applied = state_machine.applied_index();
+  if (std::exchange(probed_at, applied) != applied || on_disk->replica().Status().space.low())
+    return;
+  const auto file =
+      raft::PosixFileSystem().Open(options.data_directory + "/wal/PROBE", raft::OpenMode::kCreate);
+  const absl::Status written = file.ok() ? (*file)->WriteSynced(0, "probe\n") : file.status();
+  if (written.ok() || absl::IsResourceExhausted(written) || raft::IsDescriptorShortage(written))
+    return;
+  Fail(written);
 }
 
 // Raft itself replaces a leader that has only one address.

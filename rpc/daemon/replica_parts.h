@@ -62,6 +62,7 @@ struct ReplicaServer::Parts {
   void StartChecks();
   raft::ReplicaStatus Status();
   void CheckSelf();
+  void ProbeDisk();
   void CheckLeader(const v1::ReplicaStatus& self, const std::vector<v1::ReplicaStatus>& peers,
                    bool missed_leader);
   void PollStatus();
@@ -109,6 +110,8 @@ struct ReplicaServer::Parts {
   std::chrono::steady_clock::time_point next_transfer_at;  // only used by self_checker
   std::optional<HealthReport> health;
   std::optional<RepeatingThread> self_checker;
+  raft::LogIndex probed_at;  // only used by disk_prober
+  std::optional<RepeatingThread> disk_prober;
   std::optional<StatusLog> log;
   std::optional<RepeatingThread> status_poller;  // updates health and log
   std::optional<dashboard::Dashboard> site;      // only with an HTTP port

@@ -104,6 +104,7 @@ void ReplicaServer::Stop() {
   if (parts_->server != nullptr) parts_->Withdraw();
   parts_->watch.reset();
   parts_->status_poller.reset();
+  parts_->disk_prober.reset();
   parts_->self_checker.reset();
   parts_->monitoring.reset();
   parts_->running_replica = nullptr;  // no call is held from now on

@@ -1,7 +1,10 @@
-// A leader whose disk becomes slow hands over to one whose disk is not.
+// A leader whose disk becomes slow hands over to one whose disk is not, and an idle replica notices
+// a disk that fails or hangs.
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <sys/stat.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -73,6 +76,17 @@ class SlowLeaderTest : public ::testing::Test {
     ASSERT_TRUE(created.ok()) << created.status();
   }
 
+  // Waits until replica 1 has written all that there is to write.
+  void AwaitIdle() {
+    ChangeSomething();
+    const auto applied = [](const std::string& address) {
+      return ReplicaClient(address, kPatience).GetStatus().value().applied_index();
+    };
+    while (applied(addresses_[0]) < std::max(applied(addresses_[1]), applied(addresses_[2])))
+      absl::SleepFor(absl::Milliseconds(10));
+    absl::SleepFor(absl::Seconds(2));  // or a late write to the log could reveal the fault instead
+  }
+
   uint64_t LeaderOf(size_t id) const {  // 0: it knows none
     const auto status = ReplicaClient(addresses_[id - 1], kPatience).GetStatus();
     return status.ok() ? status->leader_id() : 0;
@@ -107,6 +121,30 @@ TEST_F(SlowLeaderTest, LeaderWithAHungDiskStepsDownKeepsRespondingAndRecovers) {
   while (!stall().empty()) absl::SleepFor(absl::Milliseconds(10));
   TransferToFirst();
   ChangeSomething();
+}
+
+TEST_F(SlowLeaderTest, IdleReplicaStopsWhenItsDiskFails) {
+  ReplaceDisk({});
+  AwaitIdle();
+  ASSERT_EQ(mkfifo(slow_.c_str(), 0600), 0);
+  EXPECT_EQ(cluster_->Wait(1, kPatience), 1);
+}
+
+TEST_F(SlowLeaderTest, IdleReplicaIsStalledWhileItsDiskHangs) {
+  ReplaceDisk({"--stall-timeout-s", "1"});
+  AwaitIdle();
+  const auto becomes_stalled = [this](bool wanted) {
+    for (const absl::Time end = absl::Now() + kPatience; absl::Now() < end;) {
+      if (ReplicaClient(addresses_[0], kPatience).GetStatus().value().stall().empty() != wanted)
+        return true;
+      absl::SleepFor(absl::Milliseconds(100));
+    }
+    return false;
+  };
+  std::filesystem::create_directory(slow_);
+  EXPECT_TRUE(becomes_stalled(true));
+  std::filesystem::remove(slow_);
+  EXPECT_TRUE(becomes_stalled(false));
 }
 
 }  // namespace
