@@ -8,7 +8,7 @@
 #include "raft/core/checksum.h"
 #include "rpc/client/handshake_probe.h"
 #include "rpc/client/steady_timer.h"
-#include "rpc/net/channel.h"
+#include "rpc/net/replica_channel.h"
 #include "rpc/proto/backup.grpc.pb.h"
 #include "rpc/status/error_status.h"
 
@@ -46,8 +46,10 @@ class Patience {
 
 absl::Status SaveState(const SaveOptions& options,
                        absl::FunctionRef<absl::Status(absl::string_view)> write) {
-  const auto stub =
-      v1::Backup::NewStub(MakeChannel(options.endpoint, Proxy::kIfAskedByGrpc, options.tls));
+  const auto channel =
+      ReplicaChannel(options.endpoint, Proxy::kIfAskedByGrpc, options.tls).Get(options.silence);
+  if (!channel.ok()) return channel.status();
+  const auto stub = v1::Backup::NewStub(*channel);
   const auto context = std::make_shared<grpc::ClientContext>();
   Patience patience(context, options.silence);
   v1::SaveBackupRequest request;

@@ -9,7 +9,6 @@
 
 #include "absl/hash/hash.h"
 #include "rpc/client/handshake_probe.h"
-#include "rpc/net/channel.h"
 #include "rpc/net/host_port.h"
 #include "rpc/status/error_status.h"
 
@@ -98,9 +97,7 @@ absl::Status Endpoints::CheckHandshakes(LastAnswer& last_answer) {
     std::lock_guard lock(mutex_);
     for (const Endpoint& endpoint : list_) {
       if (!endpoint.is_given && !endpoint.is_member) continue;
-      if (endpoint.channel->GetState(false) != GRPC_CHANNEL_TRANSIENT_FAILURE) {
-        return absl::OkStatus();
-      }
+      if (!endpoint.stubs->IsFailing()) return absl::OkStatus();
       ++candidates;
       if (endpoint.cannot_connect) suspects.push_back(endpoint.address);
     }
@@ -167,11 +164,7 @@ size_t Endpoints::FindOrAdd(const std::string& given) {
     if (list_[i].address == address) return i;
   }
   if (list_.size() == kMaxEndpoints) return list_.size();
-  const std::shared_ptr<grpc::Channel> channel = MakeChannel(address, Proxy::kIfAskedByGrpc, tls_);
-  list_.push_back({.address = address,
-                   .channel = channel,
-                   .stub = v1::Placement::NewStub(channel),
-                   .membership = v1::Membership::NewStub(channel)});
+  list_.push_back({.address = address, .stubs = std::make_unique<ReplicaStubs>(address, tls_)});
   return list_.size() - 1;
 }
 

@@ -2,7 +2,6 @@
 #ifndef BLIXARD_RPC_CLIENT_ENDPOINTS_H_
 #define BLIXARD_RPC_CLIENT_ENDPOINTS_H_
 
-#include <grpcpp/channel.h>
 #include <grpcpp/support/status.h>
 
 #include <chrono>
@@ -16,11 +15,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "rpc/client/handshake_check.h"
 #include "rpc/client/last_answer.h"
+#include "rpc/client/replica_stubs.h"
 #include "rpc/net/tls.h"
-#include "rpc/proto/membership.grpc.pb.h"
-#include "rpc/proto/placement.grpc.pb.h"
 
 namespace blixard::rpc {
 
@@ -29,11 +28,12 @@ class Endpoints {
  public:
   using Clock = std::chrono::steady_clock;
 
+  // How long an attempt waits for a name's first lookup, which then goes on in the background.
+  static constexpr absl::Duration kLookupPatience = absl::Milliseconds(100);
+
   struct Endpoint {
     std::string address;
-    std::shared_ptr<grpc::Channel> channel;
-    std::unique_ptr<v1::Placement::Stub> stub;
-    std::unique_ptr<v1::Membership::Stub> membership;
+    std::unique_ptr<ReplicaStubs> stubs;
     // Whether it is worth a try: one that the caller named, or a member as of the last list.
     bool is_given = false;
     bool is_member = false;

@@ -12,6 +12,7 @@
 #include "rpc/client/endpoints.h"
 #include "rpc/client/last_answer.h"
 #include "rpc/client/limited_context.h"
+#include "rpc/client/replica_stubs.h"
 #include "rpc/client/steady_timer.h"
 #include "rpc/client/write_outcome.h"
 #include "rpc/net/host_port.h"
@@ -28,9 +29,9 @@ constexpr absl::StatusCode kNothingMeansDone = absl::StatusCode::kOk;
 using Stub = v1::Membership::Stub;
 enum class CallKind { kRead, kWrite };
 
-grpc::Status AwaitConnection(const Endpoints::Endpoint& endpoint, absl::Duration timeout) {
+grpc::Status AwaitConnection(const ReplicaStubs::Stubs& stubs, absl::Duration timeout) {
   const auto result = std::make_shared<std::promise<grpc::Status>>();
-  EnsureConnected(endpoint.channel, timeout,
+  EnsureConnected(stubs.channel, timeout,
                   [result](const grpc::Status& status) { result->set_value(status); });
   return result->get_future().get();
 }
@@ -47,13 +48,15 @@ absl::Status AskLeader(Endpoints& endpoints, absl::Duration timeout, const Ask& 
   LastAnswer last_answer;
   while (true) {
     const Endpoints::Endpoint* const endpoint = endpoints.Leader();
+    const auto stubs = endpoint->stubs->Get(Endpoints::kLookupPatience);
     grpc::Status answer =
-        is_write ? AwaitConnection(*endpoint, attempt_timeout()) : grpc::Status::OK;
+        stubs.ok() ? grpc::Status::OK : NotExecutedStatus(stubs.status().message());
+    if (answer.ok() && is_write) answer = AwaitConnection(**stubs, attempt_timeout());
     const bool is_sent = answer.ok();
     if (is_sent) {
       const LimitedContext context(attempt_timeout());
       context.get()->AddMetadata(kNoForwardHeader, "1");
-      answer = context.Explain(ask(*endpoint->membership, context.get()));
+      answer = context.Explain(ask(*(*stubs)->membership, context.get()));
     }
     const absl::Status status = FromGrpcStatus(answer);
     if (status.ok()) return status;

@@ -8,12 +8,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "rpc/client/callback_queue.h"
-#include "rpc/client/endpoints.h"
 #include "rpc/client/field_levels.h"
 #include "rpc/client/limited_context.h"
 #include "rpc/client/local_client.h"
 #include "rpc/client/open_calls.h"
 #include "rpc/client/remote_client.h"
+#include "rpc/client/replica_stubs.h"
 #include "rpc/client/untyped_call.h"
 #include "rpc/net/host_port.h"
 #include "rpc/proto/placement.grpc.pb.h"
@@ -90,8 +90,8 @@ class TypedCall final : private internal::RemoteClient::Call, private internal::
   }
 
  private:
-  void SendTo(const Endpoints::Endpoint& endpoint, LimitedContext& context, Ended ended) override {
-    Send(*endpoint.stub->async(), context.get(), request_, &result_.emplace(), std::move(ended));
+  void SendTo(const ReplicaStubs::Stubs& stubs, LimitedContext& context, Ended ended) override {
+    Send(*stubs.placement->async(), context.get(), request_, &result_.emplace(), std::move(ended));
   }
 
   void Finish(const absl::Status& status) override {

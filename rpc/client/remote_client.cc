@@ -103,8 +103,8 @@ class BlockingRemoteCall final : private RemoteClient::Call {
   }
 
  private:
-  void SendTo(const Endpoints::Endpoint& endpoint, LimitedContext& context, Ended ended) override {
-    call_.Send(endpoint.channel, context.shared(), std::move(ended));
+  void SendTo(const ReplicaStubs::Stubs& stubs, LimitedContext& context, Ended ended) override {
+    call_.Send(stubs.channel, context.shared(), std::move(ended));
   }
 
   // Moves the promise out first, because the waiter destroys this object as soon as it wakes.
@@ -144,9 +144,10 @@ absl::Status RemoteClient::Watch(v1::WatchRequest request,
     const Endpoints::Endpoint* const endpoint = endpoints_.Leader();
     grpc::ClientContext context;
     const std::stop_callback cancel(stop, [&] { context.TryCancel(); });
-    const auto stream = endpoint->stub->Watch(&context, request);
+    const auto stubs = endpoint->stubs->Get(Endpoints::kLookupPatience);
+    const auto stream = stubs.ok() ? (*stubs)->placement->Watch(&context, request) : nullptr;
     v1::WatchResponse response;
-    while (stream->Read(&response)) {
+    while (stubs.ok() && stream->Read(&response)) {
       // A response that repeats the position only shows that the watch is alive.
       const bool advances = response.applied_index() > request.after_index();
       request.set_after_index(response.applied_index());
@@ -156,7 +157,8 @@ absl::Status RemoteClient::Watch(v1::WatchRequest request,
       stream->Finish();
       return absl::OkStatus();
     }
-    const grpc::Status status = stream->Finish();
+    const grpc::Status status =
+        stubs.ok() ? stream->Finish() : NotExecutedStatus(stubs.status().message());
     if (stop.stop_requested()) break;
     last_answer.Note(endpoint->address, FromGrpcStatus(status));
     if (endpoints_.Learn(endpoint, status) == Endpoints::Meaning::kFinal) {
@@ -174,7 +176,8 @@ absl::Status RemoteClient::Watch(v1::WatchRequest request,
 
 // Keeps the cluster reachable after all of the configured endpoints have been replaced. A move to
 // another replica may mean that the previous one was removed.
-void RemoteClient::LearnMembers(const Endpoints::Endpoint& endpoint, absl::Duration interval) {
+void RemoteClient::LearnMembers(const Endpoints::Endpoint& endpoint,
+                                const ReplicaStubs::Stubs& stubs, absl::Duration interval) {
   std::unique_lock lock(mutex_);
   const bool is_due = TimeUntil(learn_at_) <= absl::ZeroDuration();
   if (!is_due && (&endpoint == listed_at_ || &endpoint != endpoints_.Leader())) return;
@@ -185,7 +188,7 @@ void RemoteClient::LearnMembers(const Endpoints::Endpoint& endpoint, absl::Durat
   open_.BeginCall();
   auto* const listing = new Listing(options_.attempt_timeout);
   if (seeks_leader()) listing->context.get()->AddMetadata(kNoForwardHeader, "1");
-  endpoint.membership->async()->ListMembers(
+  stubs.membership->async()->ListMembers(
       listing->context.get(), &listing->request, &listing->response,
       [this, listing, is_due](const grpc::Status& status) {
         if (status.ok()) endpoints_.FollowMembers(AddressesOf(listing->response));
@@ -211,9 +214,19 @@ void RemoteClient::Call::Attempt() {
   client_.attempts_.fetch_add(1, std::memory_order_relaxed);
   if (attempts_++ > 0) client_.retries_.fetch_add(1, std::memory_order_relaxed);
   endpoint_ = client_.endpoints_.Leader();
+  auto stubs = endpoint_->stubs->Get(Endpoints::kLookupPatience);
+  if (!stubs.ok()) {
+    // Not inline, which would recurse if there is no pause between attempts.
+    SteadyTimer::Shared().Set(After({}),
+                              [this, error = NotExecutedStatus(stubs.status().message())] {
+                                Retry(error, client_.endpoints_.Learn(endpoint_, error));
+                              });
+    return;
+  }
+  stubs_ = *std::move(stubs);
   if (client_.known_level_.load() < options_.level) return CheckServer();
   if (!is_write()) return SendRequest();
-  EnsureConnected(endpoint_->channel, AttemptTimeout(), [this](const grpc::Status& connected) {
+  EnsureConnected(stubs_->channel, AttemptTimeout(), [this](const grpc::Status& connected) {
     if (connected.ok()) return SendRequest();
     Retry(connected, client_.endpoints_.Learn(endpoint_, connected));
   });
@@ -234,7 +247,7 @@ void RemoteClient::Call::CheckServer() {
   auto* const probe =
       new LevelProbe(AttemptTimeout(),
                      needs_current_level_ ? v1::CONSISTENCY_LINEARIZABLE : v1::CONSISTENCY_STALE);
-  endpoint_->stub->async()->GetFeatureLevel(
+  stubs_->placement->async()->GetFeatureLevel(
       probe->context.get(), &probe->request, &probe->response,
       [this, probe](const grpc::Status& ended) {
         const grpc::Status status = probe->context.Explain(ended);
@@ -273,14 +286,14 @@ void RemoteClient::Call::OnFailedCheck(const grpc::Status& status) {
 void RemoteClient::Call::SendRequest() {
   context_.emplace(AttemptTimeout());
   if (client_.seeks_leader()) context_->get()->AddMetadata(kNoForwardHeader, "1");
-  SendTo(*endpoint_, *context_,
+  SendTo(*stubs_, *context_,
          [this](const grpc::Status& status) { Answer(context_->Explain(status)); });
 }
 
 void RemoteClient::Call::Answer(const grpc::Status& status) {
   if (status.ok()) {
     client_.endpoints_.OnSuccess(endpoint_);
-    client_.LearnMembers(*endpoint_, options_.learn_members_every);
+    client_.LearnMembers(*endpoint_, *stubs_, options_.learn_members_every);
     return End(absl::OkStatus());
   }
   if (IsCancelled()) return End(absl::CancelledError("the call was cancelled"));
@@ -331,6 +344,7 @@ void RemoteClient::Call::End(const absl::Status& status) {
   OpenCalls& open = client_.open_;
   if (is_write()) open.EndWrite(options_.id->sequence());
   context_.reset();
+  stubs_.reset();
   Finish(!status.ok() && is_level_too_low_ ? MarkLevelTooLow(status) : status);
   open.EndCall();
 }

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <stop_token>
@@ -19,6 +20,7 @@
 #include "rpc/client/limited_context.h"
 #include "rpc/client/open_calls.h"
 #include "rpc/client/placement_client.h"
+#include "rpc/client/replica_stubs.h"
 #include "rpc/client/steady_timer.h"
 #include "rpc/client/untyped_call.h"
 #include "rpc/client/write_outcome.h"
@@ -46,7 +48,8 @@ class RemoteClient {
   }
 
  private:
-  void LearnMembers(const Endpoints::Endpoint& endpoint, absl::Duration interval);
+  void LearnMembers(const Endpoints::Endpoint& endpoint, const ReplicaStubs::Stubs& stubs,
+                    absl::Duration interval);
   bool seeks_leader() const { return options_.routing == Routing::kLeader; }
 
   const ClientOptions options_;
@@ -83,8 +86,7 @@ class RemoteClient::Call {
   // and possibly before this returns.
   void Begin(const Options& options);
 
-  virtual void SendTo(const Endpoints::Endpoint& endpoint, LimitedContext& context,
-                      Ended ended) = 0;
+  virtual void SendTo(const ReplicaStubs::Stubs& stubs, LimitedContext& context, Ended ended) = 0;
   // May destroy this object.
   virtual void Finish(const absl::Status& status) = 0;
 
@@ -115,6 +117,7 @@ class RemoteClient::Call {
   WriteOutcome outcome_;
   LastAnswer last_answer_;
   const Endpoints::Endpoint* endpoint_ = nullptr;
+  std::shared_ptr<const ReplicaStubs::Stubs> stubs_;  // of endpoint_
   std::optional<LimitedContext> context_;
 };
 

@@ -4,7 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "rpc/client/limited_context.h"
-#include "rpc/net/channel.h"
+#include "rpc/client/replica_stubs.h"
+#include "rpc/client/steady_timer.h"
 #include "rpc/proto/cluster.grpc.pb.h"
 #include "rpc/proto/membership.grpc.pb.h"
 #include "rpc/proto/placement.grpc.pb.h"
@@ -18,27 +19,26 @@ constexpr uint32_t kPageSize = 5000;
 }  // namespace
 
 struct ReplicaClient::Stubs {
-  explicit Stubs(const std::shared_ptr<grpc::Channel>& channel)
-      : placement(v1::Placement::NewStub(channel)),
-        cluster(v1::Cluster::NewStub(channel)),
-        membership(v1::Membership::NewStub(channel)) {}
+  Stubs(const std::string& address, const TlsFiles& tls) : replica(address, tls) {}
 
   enum class IfNobodyListens { kWait, kFail };
 
   template <class Response, class Call>
-  static absl::StatusOr<Response> Ask(absl::Duration timeout, Call call,
-                                      IfNobodyListens then = IfNobodyListens::kWait) {
+  absl::StatusOr<Response> Ask(absl::Duration timeout, Call call,
+                               IfNobodyListens then = IfNobodyListens::kWait) {
     Response response;
     if (absl::Status status = AskInto(response, timeout, call, then); !status.ok()) return status;
     return response;
   }
 
-  // Calls `call(context, &response)` with a deadline.
-  static absl::Status AskInto(auto& response, absl::Duration timeout, auto call,
-                              IfNobodyListens then) {
-    const LimitedContext context(timeout);
+  // Calls `call(stubs, context, &response)` with a deadline.
+  absl::Status AskInto(auto& response, absl::Duration timeout, auto call, IfNobodyListens then) {
+    const SteadyTime deadline = After(timeout);
+    const auto stubs = replica.Get(timeout);
+    if (!stubs.ok()) return stubs.status();
+    const LimitedContext context(TimeUntil(deadline));
     context.get()->set_wait_for_ready(then == IfNobodyListens::kWait);
-    const grpc::Status status = context.Explain(call(context.get(), &response));
+    const grpc::Status status = context.Explain(call(**stubs, context.get(), &response));
     if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED) {
       // It may be far away, or busy: that is all there is to say of it.
       return absl::DeadlineExceededError(
@@ -49,15 +49,14 @@ struct ReplicaClient::Stubs {
 
   // Asks for page after page until one names no next.
   template <class Request, class Response, class Call, class Visit>
-  static absl::Status Walk(absl::Duration timeout, Call call, Visit visit) {
+  absl::Status Walk(absl::Duration timeout, Call call, Visit visit) {
     Request request;
     request.set_page_size(kPageSize);
     request.set_consistency(v1::CONSISTENCY_STALE);
     do {
-      const absl::StatusOr<Response> page =
-          Ask<Response>(timeout, [&](grpc::ClientContext* context, Response* response) {
-            return call(context, request, response);
-          });
+      const absl::StatusOr<Response> page = Ask<Response>(
+          timeout, [&](const ReplicaStubs::Stubs& stubs, grpc::ClientContext* context,
+                       Response* response) { return call(stubs, context, request, response); });
       if (!page.ok()) return page.status();
       visit(*page);
       request.set_page_token(page->next_page_token());
@@ -65,53 +64,49 @@ struct ReplicaClient::Stubs {
     return absl::OkStatus();
   }
 
-  auto StatusCall() const {
-    return [this](grpc::ClientContext* context, v1::ReplicaStatus* response) {
-      return cluster->GetStatus(context, v1::GetStatusRequest(), response);
-    };
+  static grpc::Status CallGetStatus(const ReplicaStubs::Stubs& stubs, grpc::ClientContext* context,
+                                    v1::ReplicaStatus* response) {
+    return stubs.cluster->GetStatus(context, v1::GetStatusRequest(), response);
   }
 
-  const std::unique_ptr<v1::Placement::Stub> placement;
-  const std::unique_ptr<v1::Cluster::Stub> cluster;
-  const std::unique_ptr<v1::Membership::Stub> membership;
+  ReplicaStubs replica;
 };
 
 ReplicaClient::ReplicaClient(const std::string& address, absl::Duration timeout,
                              const TlsFiles& tls)
-    : address_(address),
-      timeout_(timeout),
-      stubs_(std::make_unique<Stubs>(MakeChannel(address, Proxy::kIfAskedByGrpc, tls))) {}
+    : address_(address), timeout_(timeout), stubs_(std::make_unique<Stubs>(address, tls)) {}
 
 ReplicaClient::~ReplicaClient() = default;
 
 absl::StatusOr<v1::ReplicaStatus> ReplicaClient::GetStatus() {
-  return Stubs::Ask<v1::ReplicaStatus>(timeout_, stubs_->StatusCall());
+  return stubs_->Ask<v1::ReplicaStatus>(timeout_, Stubs::CallGetStatus);
 }
 
 absl::StatusOr<v1::ReplicaStatus> ReplicaClient::GetStatusNow() {
-  return Stubs::Ask<v1::ReplicaStatus>(timeout_, stubs_->StatusCall(),
-                                       Stubs::IfNobodyListens::kFail);
+  return stubs_->Ask<v1::ReplicaStatus>(timeout_, Stubs::CallGetStatus,
+                                        Stubs::IfNobodyListens::kFail);
 }
 
 absl::Status ReplicaClient::GetStatusNow(v1::ReplicaStatus& status) {
-  return Stubs::AskInto(status, timeout_, stubs_->StatusCall(), Stubs::IfNobodyListens::kFail);
+  return stubs_->AskInto(status, timeout_, Stubs::CallGetStatus, Stubs::IfNobodyListens::kFail);
 }
 
 absl::StatusOr<v1::ListMembersResponse> ReplicaClient::ListMembers() {
-  return Stubs::Ask<v1::ListMembersResponse>(
+  return stubs_->Ask<v1::ListMembersResponse>(
       timeout_,
-      [&](grpc::ClientContext* context, v1::ListMembersResponse* response) {
-        return stubs_->membership->ListMembers(context, v1::ListMembersRequest(), response);
+      [&](const ReplicaStubs::Stubs& stubs, grpc::ClientContext* context,
+          v1::ListMembersResponse* response) {
+        return stubs.membership->ListMembers(context, v1::ListMembersRequest(), response);
       },
       Stubs::IfNobodyListens::kFail);
 }
 
 absl::Status ReplicaClient::ListVms(const std::function<void(const v1::Vm&)>& visit) {
-  return Stubs::Walk<v1::ListVmsRequest, v1::ListVmsResponse>(
+  return stubs_->Walk<v1::ListVmsRequest, v1::ListVmsResponse>(
       timeout_,
-      [&](grpc::ClientContext* context, const v1::ListVmsRequest& request,
-          v1::ListVmsResponse* response) {
-        return stubs_->placement->ListVms(context, request, response);
+      [&](const ReplicaStubs::Stubs& stubs, grpc::ClientContext* context,
+          const v1::ListVmsRequest& request, v1::ListVmsResponse* response) {
+        return stubs.placement->ListVms(context, request, response);
       },
       [&](const v1::ListVmsResponse& page) {
         for (const v1::Vm& vm : page.vms()) visit(vm);
@@ -119,11 +114,11 @@ absl::Status ReplicaClient::ListVms(const std::function<void(const v1::Vm&)>& vi
 }
 
 absl::Status ReplicaClient::ListNodes(const std::function<void(const v1::Node&)>& visit) {
-  return Stubs::Walk<v1::ListNodesRequest, v1::ListNodesResponse>(
+  return stubs_->Walk<v1::ListNodesRequest, v1::ListNodesResponse>(
       timeout_,
-      [&](grpc::ClientContext* context, const v1::ListNodesRequest& request,
-          v1::ListNodesResponse* response) {
-        return stubs_->placement->ListNodes(context, request, response);
+      [&](const ReplicaStubs::Stubs& stubs, grpc::ClientContext* context,
+          const v1::ListNodesRequest& request, v1::ListNodesResponse* response) {
+        return stubs.placement->ListNodes(context, request, response);
       },
       [&](const v1::ListNodesResponse& page) {
         for (const v1::Node& node : page.nodes()) visit(node);

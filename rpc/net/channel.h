@@ -4,7 +4,9 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
+#include "rpc/net/socket_address.h"
 #include "rpc/net/tls.h"
 
 namespace grpc {
@@ -20,11 +22,15 @@ enum class Proxy {
   kIfAskedByGrpc  // only where the variable grpc_proxy, which nobody but gRPC reads, names one
 };
 
+bool UsesProxy(Proxy proxy);
+
 // To "host:port" (ParseHostPort). Connects lazily; a connection of its own even where other
-// channels go to the same address.
+// channels go to the same address. For a name, use ReplicaChannel, which supplies `resolved`. The
+// certificate is still checked against the name.
 std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
                                            Proxy proxy = Proxy::kIfAskedByGrpc,
-                                           const TlsFiles& tls = {});
+                                           const TlsFiles& tls = {},
+                                           const std::vector<SocketAddress>& resolved = {});
 
 }  // namespace blixard::rpc
 

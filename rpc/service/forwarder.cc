@@ -8,8 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "rpc/net/channel.h"
+#include "absl/time/time.h"
 #include "rpc/net/deadline.h"
+#include "rpc/net/replica_channel.h"
 #include "rpc/service/forward_batcher.h"
 #include "rpc/service/hop_status.h"
 #include "rpc/status/error_status.h"
@@ -21,6 +22,8 @@ using google::protobuf::Message;
 using Clock = std::chrono::steady_clock;
 
 constexpr auto kReconnectInterval = std::chrono::milliseconds(100);
+// Enough for /etc/hosts. A server thread waits for it, once per leader.
+constexpr absl::Duration kLookupPatience = absl::Milliseconds(10);
 
 }  // namespace
 
@@ -77,23 +80,23 @@ v1::NotLeader Forwarder::FindLeader() const {
   return found;
 }
 
-// A failed channel rejects calls until its backoff ends, even if the leader is back.
-std::shared_ptr<grpc::Channel> Forwarder::Refresh(CachedChannel& cached, const std::string& address,
-                                                  const TlsFiles& tls) {
-  if (cached.address == address) {
-    const bool is_broken =
-        cached.is_stale || cached.channel->GetState(false) == GRPC_CHANNEL_TRANSIENT_FAILURE;
-    if (!is_broken || Clock::now() - cached.created_at < kReconnectInterval) return nullptr;
-  }
-  return std::exchange(cached, {address, MakeChannel(address, Proxy::kNever, tls), Clock::now()})
-      .channel;
-}
-
-std::shared_ptr<grpc::Channel> Forwarder::ChannelTo(const std::string& address, bool is_secured,
-                                                    std::shared_ptr<grpc::Channel>& replaced) {
+absl::StatusOr<std::shared_ptr<grpc::Channel>> Forwarder::ChannelTo(
+    const std::string& address, bool is_secured, std::shared_ptr<grpc::Channel>& replaced) {
   CachedChannel& cached = is_secured ? secured_ : plaintext_;
-  replaced = Refresh(cached, address, is_secured ? options_.tls : TlsFiles());
-  return cached.channel;
+  if (cached.leader == nullptr || cached.leader->address() != address) {
+    cached.leader = std::make_unique<ReplicaChannel>(address, Proxy::kNever,
+                                                     is_secured ? options_.tls : TlsFiles());
+  }
+  // A failed channel rejects calls until its backoff ends, even if the leader is back.
+  const bool is_broken = cached.is_stale || cached.leader->IsFailing();
+  if (is_broken && Clock::now() - cached.created_at >= kReconnectInterval)
+    cached.leader->Reconnect();
+  absl::StatusOr<std::shared_ptr<grpc::Channel>> channel = cached.leader->Get(kLookupPatience);
+  if (!channel.ok() || *channel == cached.channel) return channel;
+  replaced = std::exchange(cached.channel, *channel);
+  cached.created_at = Clock::now();
+  cached.is_stale = false;
+  return channel;
 }
 
 grpc::Status Forwarder::CallLeader(const std::string& path, const Message& request,
@@ -102,13 +105,14 @@ grpc::Status Forwarder::CallLeader(const std::string& path, const Message& reque
   if (address.empty()) return NoLeaderStatus();
   std::shared_ptr<grpc::Channel> replaced;
   std::unique_lock lock(mutex_);
-  const std::shared_ptr<grpc::Channel> channel = ChannelTo(address, options_.tls.IsSet(), replaced);
+  const auto channel = ChannelTo(address, options_.tls.IsSet(), replaced);
   lock.unlock();
+  if (!channel.ok()) return NotExecutedStatus(channel.status().message());
   grpc::ClientContext context;
   context.set_deadline(DeadlineIn(timeout));
   const auto result = std::make_shared<std::promise<grpc::Status>>();
   std::future<grpc::Status> ended = result->get_future();
-  grpc::TemplatedGenericStub<Message, Message>(channel).UnaryCall(
+  grpc::TemplatedGenericStub<Message, Message>(*channel).UnaryCall(
       &context, path, {}, &request, &response,
       [result](const grpc::Status& status) { result->set_value(status); });
   grpc::Status status = ended.get();
@@ -142,14 +146,13 @@ void Forwarder::ForwardSingly(ServerCall& call, const Message& request, Message&
   // gRPC joins its callback threads when the last channel that has used them is destroyed, which
   // must not happen in a callback. So the replaced channel lives until the new one has a call.
   std::shared_ptr<grpc::Channel> replaced;
-  std::shared_ptr<grpc::Channel> channel;
-  {
-    const std::lock_guard lock(mutex_);
-    channel = ChannelTo(address, client.origin().is_secured, replaced);
-    hops_.emplace(hop.get(), hop);
-  }
+  std::unique_lock lock(mutex_);
+  const auto channel = ChannelTo(address, client.origin().is_secured, replaced);
+  if (channel.ok()) hops_.emplace(hop.get(), hop);
+  lock.unlock();
+  if (!channel.ok()) return call.Finish(NotExecutedStatus(channel.status().message()));
   static const std::string& path = *new std::string(kForwardPath);
-  grpc::TemplatedGenericStub<Message, Message>(channel).UnaryCall(
+  grpc::TemplatedGenericStub<Message, Message>(*channel).UnaryCall(
       &hop->context, path, {}, &request, &response,
       [this, sent = hop.get()](const grpc::Status& status) { Complete(*sent, status); });
 }

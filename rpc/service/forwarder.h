@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/status/statusor.h"
 #include "raft/core/types.h"
 #include "rpc/monitoring/repeating_thread.h"
 #include "rpc/net/tls.h"
@@ -27,6 +28,7 @@
 namespace blixard::rpc {
 
 class ForwardBatcher;
+class ReplicaChannel;
 
 struct ForwarderOptions {
   raft::ClusterId cluster{0};
@@ -84,18 +86,15 @@ class Forwarder {
  private:
   struct Hop;
   struct CachedChannel {
-    std::string address;
-    std::shared_ptr<grpc::Channel> channel;
+    std::unique_ptr<ReplicaChannel> leader;
+    std::shared_ptr<grpc::Channel> channel;  // of the latest call, perhaps to an earlier leader
     std::chrono::steady_clock::time_point created_at;
     bool is_stale = false;  // its handshake predates the current certificates, or was rejected
   };
 
-  std::shared_ptr<grpc::Channel> ChannelTo(
-      const std::string& address, bool is_secured,
-      std::shared_ptr<grpc::Channel>& replaced);  // needs mutex_
-  // With mutex_ held. Returns the channel that was replaced, if any.
-  static std::shared_ptr<grpc::Channel> Refresh(CachedChannel& cached, const std::string& address,
-                                                const TlsFiles& tls);
+  // Needs mutex_. kUnavailable while the name is not resolved.
+  absl::StatusOr<std::shared_ptr<grpc::Channel>> ChannelTo(
+      const std::string& address, bool is_secured, std::shared_ptr<grpc::Channel>& replaced);
   void Complete(Hop& hop, const grpc::Status& status);
   void CancelAbandonedHops();
   void FollowCertificates();
