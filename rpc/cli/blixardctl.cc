@@ -74,15 +74,16 @@ int main(int argc, char** argv) {
   blixard::rpc::AddWalCommand(app, context);
   blixard::rpc::AddWatchCommand(app, context);
   blixard::rpc::AddConventions(app);
+  const bool is_completing = argc > 1 && std::string_view(argv[1]) == "__complete";
   app.parse_complete_callback([&] {
-    blixard::rpc::CheckFlagValues(app, {argv + 1, argv + argc});
+    if (!is_completing) blixard::rpc::CheckFlagValues(app, {argv + 1, argv + argc});
     blixard::rpc::CheckOutputFormat(app, context);
     blixard::rpc::CompleteConnection(app, context);
   });
   app.callback([&] {
     if (context.epilogue) context.epilogue();
   });
-  if (argc > 1 && std::string_view(argv[1]) == "__complete") {
+  if (is_completing) {
     blixard::rpc::PrintCompletions(app, {argv + 2, argv + argc});
     return 0;
   }

@@ -39,11 +39,12 @@ touch many/notes "many/blixard-20210101T000000Z$suffix"
 new=$("$ctl" backup save --folder many --keep 2 | grep -o 'many/[^:]*')
 same "the latest two and notes" "many/blixard-20210101T000000Z$suffix $new many/notes" "$(echo many/*)"
 
-# The new one stays, although a clock was ahead.
+# Files from a clock that was ahead displace neither the new one nor the previous one.
 mkdir ahead
-touch ahead/blixard-2099010{1,2}T000000Z"$suffix"
+touch ahead/blixard-20{20,99}010{1,2}T000000Z"$suffix"
 new=$("$ctl" backup save --folder ahead --keep 2 | grep -o 'ahead/[^:]*')
-same "the new backup and one other" "$new ahead/blixard-20990102T000000Z$suffix" "$(echo ahead/*)"
+same "the latest two, and those ahead" \
+  "$(echo "ahead/blixard-20200102T000000Z$suffix" "$new" ahead/blixard-2099010{1,2}T000000Z"$suffix")" "$(echo ahead/*)"
 
 # Only the owner reads a backup, also over an earlier file or an interrupted one.
 install -m 0644 /dev/null earlier.backup

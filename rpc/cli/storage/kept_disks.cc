@@ -50,8 +50,8 @@ void AdviseOnKeptDisks(const CommandContext& context, absl::string_view refusals
   if (count == 0) return;
   if (count > kMaxNamed) absl::StrAppend(&names, " and ", count - kMaxNamed, " more");
   PrintWarning("the kept disks of deleted VMs are still booked: " + names +
-               "; see blixardctl disk list, and free them with disk release ID, or with disk "
-               "forget ID once you have removed them");
+               "; see blixardctl disk list, and free them with disk release ID; an operator can "
+               "run disk forget ID for those that were removed by hand");
 }
 
 }  // namespace blixard::rpc
