@@ -1,4 +1,5 @@
 """Upgrades with dpkg in a scratch root. The packages have the real programs and preinst, but start no service."""
+import hashlib
 import os
 import subprocess
 import tempfile
@@ -66,6 +67,11 @@ class PreinstTest(StoredClusterTest):
         for lines in *CLOSED, OPEN[0] + tls:
             with self.subTest(lines):
                 self.assertEqual(self.upgrade(lines), "")
+
+    def test_the_conffile_is_that_of_the_last_release(self) -> None:
+        """Every cluster edits it, so any change stops an unattended upgrade at dpkg's prompt."""
+        self.assertEqual(hashlib.sha256(Path("packaging/blixardd.conf").read_bytes()).hexdigest(),
+                         "7d342305cae6313eaf963a9db97bd8c92bf66f48cb41ffc3692b5848e5e11146")
 
     def test_refuses_an_invalid_file(self) -> None:
         self.assertIn(f"{self.config}:4: unknown setting", self.upgrade(LOCAL + "colour = 1"))
