@@ -108,8 +108,8 @@ expect 0 "is stopped" "$ctl" vm stop web --await
 stop_replica
 start_replica copy
 expect 0 "" "$ctl" vm create blue/shop --node a --vcpu 0.5 --memory-gib 96MiB --template t
-shows "web: recorded as running on a, found stopped" cluster problems
-shows "running" vm get blue/shop
+shows "web: recorded as running on a, found stopped; run" cluster problems
+shows "shop .* running" vm list
 expect 0 "" test "$(vm_id blue/shop)" -gt "$lost"
 expect 0 "older copy of its data" grep -h "older copy" replica.log
 shows "red/payroll, stopped" node get a

@@ -84,8 +84,10 @@ bool IsLostPosition(const LifecycleTable& table, raft::LogIndex last,
 
 uint64_t FindLostGuest(const LifecycleTable& table, VmId next_vm, const stored::NodeRecord& node,
                        const stored::LifecycleRequest::Report& report) {
+  // In a restored directory that is used again, every agent seems to have missed the restore. But
+  // an ID beyond the restore's skip is from its first use.
   const bool has_missed_rewind = OwesReport(node) || node.unconfirmed();
-  if (has_missed_rewind) return 0;
+  if (has_missed_rewind && !AwaitsAgents(table.cluster())) return 0;
   uint64_t highest = 0;
   for (const stored::UnknownGuest& guest : report.unknown_guests()) {
     if (IsOwnId(table, guest.owner_id()) && guest.vm() <= kMaxLostId)

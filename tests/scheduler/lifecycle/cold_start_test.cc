@@ -119,6 +119,22 @@ TEST_F(ColdStartTest, VmThatGotALostIdBeforeTheEvidenceGetsANewOne) {
   EXPECT_EQ(Node("a").unknown_guests(0).vm(), lost);
 }
 
+TEST_F(ColdStartTest, RestoredDirectoryThatIsUsedAgainGivesOutNewIds) {
+  RestoreBackup(Snapshot(), {}, RestoreMode::kHold);
+  const std::string restored = Snapshot();
+  Wait(20);
+  const uint64_t lost = LoseStoppedVm();
+  Define("a", lost, owner_id());
+  RestartAgents();
+  StartCold(restored);
+  while (OwesReport(Node("a"))) Wait(1);
+  Do(calls::Submit("shop", {.node = "a", .template_name = "t"}));
+  Wait(20);
+  EXPECT_GT(VmIdOf("shop"), lost);
+  ExpectRunsOnlyOn("shop", "a");
+  ExpectRunsOnlyOn("first", "a");
+}
+
 TEST_F(ColdStartTest, DeletingSuchAVmDoesNotTouchTheLostOnesDisks) {
   const uint64_t lost = LoseStoppedVm();
   hosts["a"].is_connected = hosts["b"].is_connected = false;
