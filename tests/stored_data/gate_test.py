@@ -47,7 +47,7 @@ class GateTest(StoredClusterTest):
         self.assert_contents()
 
     def assert_is_upgraded_without_a_client(self, index_before: int) -> None:
-        eventually(lambda: all(status.state_machine_level == 8 for status in self.statuses().values()))
+        eventually(lambda: all(status.state_machine_level == 9 for status in self.statuses().values()))
         leader = self.await_agreement().replica_id
         eventually(lambda: "\nblixard_awaits_upgrade 0\n" in self.fetch(leader, "/metrics"))
         backup = self.directory / "upgraded.backup"
@@ -84,14 +84,14 @@ class GateTest(StoredClusterTest):
         self.assert_is_upgraded_without_a_client(index_before)
         self.assertTrue(self.records_low_space())
 
-    def test_new_cluster_has_every_feature_while_its_group_level_is_held(self) -> None:
+    def test_new_cluster_starts_at_level_8_while_its_level_is_held(self) -> None:
         self.prepare(Expected("new", [1, 2, 3], {}))
         self.start_replicas("--hold-level")
         self.await_agreement()
         self.stop_replica(3)
         self.call_until_answered(LABELLED_NODE)
         self.ctl("node set later --label zone=a")
-        self.assertIn("the Raft group stays at level 0", self.ctl("cluster members"))
+        self.assertIn("stays at feature level 8 instead of 9", self.ctl("cluster members"))
         self.assertFalse(any(status.awaits_upgrade for status in self.statuses().values()))
 
     def test_restore_upgrades_a_backup_offline(self) -> None:

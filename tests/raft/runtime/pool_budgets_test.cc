@@ -20,8 +20,9 @@ TEST(PoolBudgetsTest, TheTableAddsUpToThePoolsSizes) {
             "raft_message\n"
             "      4096  waiting in the inbox\n"
             "      4096  taken from it for one round\n"
+            "     65536  forwarded proposals and outcomes\n"
             "      8192  being decoded, or of other replicas in the process\n"
-            "     16384  in all\n"
+            "     81920  in all\n"
             "proposal_batch\n"
             "      4096  proposed and not applied\n"
             "      4096  in all\n");
