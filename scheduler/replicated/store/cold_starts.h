@@ -11,6 +11,7 @@
 #include <cstdint>
 
 #include "raft/core/types.h"
+#include "raft/runtime/log_clock.h"
 #include "scheduler/model/types.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 
