@@ -13,7 +13,7 @@ libraries=$tree/usr/lib/$(dpkg-architecture -qDEB_HOST_MULTIARCH)
 
 # What users may include, and all that it includes in turn, of the project and of Debian's packages.
 included=$(sed 's/.*/#include <&>/' "$built"/packaging/*.headers |
-  g++ -std=c++20 -DBLIXARD_CHECKED_POOLS=0 -I "$root" -I "$built" -M -x c++ - | grep -o '/[^ ]*')
+  g++ -std=c++23 -DBLIXARD_CHECKED_POOLS=0 -I "$root" -I "$built" -M -x c++ - | grep -o '/[^ ]*')
 while read -r header; do
   case $header in
     "$root"/*) install -D -m 0644 "$header" "$include/${header#"$root"/}" ;;
@@ -36,9 +36,10 @@ for example in cluster_daemon embedding; do
 done
 install -m 0755 -t "$documents/examples/cluster_daemon" "$root/examples/cluster_daemon/run.sh"
 
-# Debian's packages that have what was included, and what is linked.
+# Debian's packages that have what was included, and what is linked. GCC is not one of them.
 {
   grep -v -e "^$root/" -e "^$built/" <<<"$included"
   sed -n 's/^Libs://p' "$libraries"/pkgconfig/*.pc | grep -o -- ' -l[^ ]*' | sort -u |
     sed 's/ -l\(.*\)/-print-file-name=lib\1.so\n-print-file-name=lib\1.a/' | xargs -n 1 g++
-} | grep '^/' | xargs realpath --no-symlinks | sort -u | xargs dpkg-query --search | cut -d: -f1 | sort -u | paste -sd,
+} | grep '^/' | xargs realpath --no-symlinks | grep -E '^(/usr)?/(include|lib)/' | sort -u | xargs dpkg-query --search |
+  cut -d: -f1 | sort -u | paste -sd,

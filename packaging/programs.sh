@@ -14,12 +14,22 @@ install_manual_page() {
   } | gzip -9n >"$tree/usr/share/man/man1/$name.1.gz"
 }
 
+# install_runtime TREE PROGRAM   gives an installed program its own copy of GCC's runtime, since Debian's is too old.
+install_runtime() {
+  local library
+  for library in libstdc++.so.6 libgcc_s.so.1; do
+    install -D -s -m 0644 -t "$1/usr/lib/blixard/$2" "$(g++ -print-file-name=$library)"
+  done
+  patchelf --set-rpath "\$ORIGIN/../lib/blixard/$2" "$1/usr/bin/$2"
+}
+
 # install_programs TREE VERSION PROGRAM...   installs them stripped, each with its manual page.
 install_programs() {
   local tree=$1 version=$2 program
   shift 2
   for program in "$@"; do
     install -D -s -m 0755 -t "$tree/usr/bin" "$program"
+    install_runtime "$tree" "${program##*/}"
     install_manual_page "$tree" "$version" "$program" --help-all
   done
 }
@@ -53,7 +63,7 @@ install_protos() (
 print_depends() (
   work=$(mktemp -d)
   trap 'rm -rf "$work"' EXIT
-  mkdir "$work/debian"
+  mkdir -p "$work/debian" "$1/DEBIAN" # dpkg-shlibdeps finds the package's own libraries by the latter
   printf 'Source: blixard\n\nPackage: blixard\nArchitecture: any\n' >"$work/debian/control"
   libraries=$(cd "$work" && dpkg-shlibdeps -O "$1"/usr/bin/* 2>/dev/null | sed -n 's/^shlibs:Depends=//p')
   [ -n "$libraries" ] || { echo "tools/package: dpkg-shlibdeps finds no package of the libraries" >&2; exit 1; }
