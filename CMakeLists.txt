@@ -1,6 +1,6 @@
 # Blixard's core, for add_subdirectory and FetchContent (docs/building.md). Bazel is the project's own build, and
 # tools/check_cmake keeps this file in step with it.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(blixard LANGUAGES CXX)
 
 option(BLIXARD_CHECKED_POOLS "Check every use of an object pool" OFF)
@@ -67,7 +67,7 @@ function(blixard_library name)
   add_library(${target} STATIC ${sources})
   set_target_properties(${target} PROPERTIES
     EXCLUDE_FROM_ALL $<NOT:$<BOOL:${PROJECT_IS_TOP_LEVEL}>> UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
-  target_compile_features(${target} PUBLIC cxx_std_20)
+  target_compile_features(${target} PUBLIC cxx_std_23)
   target_compile_definitions(${target} PUBLIC
     BLIXARD_CHECKED_POOLS=$<BOOL:${BLIXARD_CHECKED_POOLS}> BLIXARD_DYNAMIC_TLS GLOG_USE_GLOG_EXPORT)
   # Without contraction, scores and plans do not depend on the machine. The parent's warnings are not for our files.

@@ -25,7 +25,7 @@ struct CompressedCacheOptions {
   // A text compressed with zstd is kept as LZ4 from this read on; 0: never.
   uint32_t hot_after_reads = 8;
   std::chrono::nanoseconds time_to_live = std::chrono::nanoseconds::zero();  // zero: for ever
-  CacheClock clock = internal::DefaultCacheClock();
+  CacheClock clock = SteadyClockNs;
 };
 
 struct CompressedCacheStats {

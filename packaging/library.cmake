@@ -1,6 +1,6 @@
 add_library(blixard::@NAME@ STATIC IMPORTED)
 set_target_properties(blixard::@NAME@ PROPERTIES IMPORTED_LOCATION ${libdir}/libblixard_@NAME@.a)
-target_compile_features(blixard::@NAME@ INTERFACE cxx_std_20)
+target_compile_features(blixard::@NAME@ INTERFACE cxx_std_23)
 # Guards of pools have another layout where pools are checked, which without this depends on NDEBUG.
 target_compile_definitions(blixard::@NAME@ INTERFACE BLIXARD_CHECKED_POOLS=0)
 # Lets dlopen load a shared object that uses pools (memory_optimization/threads/tls_model.h).

@@ -37,7 +37,7 @@ version_settings() {
   awk 'NF { tag = $0; gsub(/[^A-Za-z0-9]/, "_", tag); tags[$1] = tags[$1] "_" tag }
     END {
       for (package in tags) print "build --define=version_" package "=" substr(tags[package], 2)
-      print "build:clang --action_env=BLIXARD_CLANG=" tags["clang-19"]
+      print "build:clang --action_env=BLIXARD_CLANG=" tags["clang-22"]
     }' <<<"$versions" | sort
 }
 
@@ -49,14 +49,22 @@ compiler_allocator_settings() {
   echo "build --test_env=LD_PRELOAD= --test_env=MIMALLOC_LARGE_OS_PAGES=0"
 }
 
-# Prints the path of a script that runs clang. If `$CC -v` names clang, Bazel makes a list of all system headers an input
-# of every compilation, and installing any library rebuilds everything. Only the layering check needs that list.
+# Prints the path of a script that runs clang with the standard library of g++. If `$CC -v` names clang, Bazel makes a
+# list of all system headers an input of every compilation, and installing any library rebuilds everything. Only the
+# layering check needs that list.
 write_clang_wrapper() {
   local draft=$build_cache/cc.$$ clang
   # Run through the link /bin, clang would report headers under paths that Bazel rejects.
-  clang=$(realpath -q "$(command -v clang-19)") || clang='clang-19'
+  clang=$(realpath -q "$(command -v clang-22)") || clang='clang-22'
   mkdir -p "$build_cache"
-  printf '#!/bin/sh\n[ "$*" = -v ] || exec %q "$@"\n' "$clang" >"$draft"
+  printf '#!/bin/sh\n[ "$*" != -v ] || exit 0\n%q --gcc-install-dir=%q "$@" || exit\n' "$clang" \
+    "$(realpath -m "$(g++ -print-libgcc-file-name)/..")" >"$draft"
+  # The dependency file must list the sources of a precompiled header by relative paths, but --relocatable-pch does not
+  # work in clang 22 (https://github.com/llvm/llvm-project/issues/179482).
+  cat >>"$draft" <<'SCRIPT'
+while [ $# -gt 1 ] && [ "$1" != -MF ]; do shift; done
+[ $# -le 1 ] || exec sed -i 's|/proc/self/cwd/||g' "$2"
+SCRIPT
   chmod +x "$draft"
   mv "$draft" "$build_cache/cc"
   echo "$build_cache/cc"

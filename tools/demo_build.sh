@@ -16,7 +16,7 @@ build_programs() {
       flags=(--as-tests)
       build_name="the quick build (clang, partly optimized; --release runs faster)"
     else
-      echo "clang 19 or lld is unavailable, so this build takes longer and tools/test cannot reuse it" >&2
+      echo "clang 22 or lld is unavailable, so this build takes longer and tools/test cannot reuse it" >&2
     fi
   fi
   echo "making $build_name; the first time takes some minutes" >&2

@@ -4,7 +4,7 @@
 # Installs missing packages on Debian 12 and 13, unless told to refuse. On other systems it only checks. "programs" is
 # the subset that blixardd and blixardctl need, "agent" adds what blixard-agent needs, and "vms" also libvirtd and QEMU.
 # "clang" adds only the tests' compiler and linker to "programs", and "outside" adds RocksDB to "all".
-# Writes to standard error; exits with 2 if something is still missing.
+# Writes to standard error; exits with 2 if something is still missing. It never installs GCC, since Debian's is too old.
 # shellcheck source=tools/search_paths.sh
 . "$(dirname "${BASH_SOURCE[0]}")/search_paths.sh"
 
@@ -12,7 +12,7 @@
 # Prints: Debian package, how to detect it elsewhere (see is_available), purpose.
 blixard_packages() {
   cat <<'LIST'
-g++                      program:g++                 compiler for the programs
+patchelf                 program:patchelf            the library path of packaged programs
 pkgconf                  program:pkg-config          linker flags of the libraries
 bazel-bootstrap          program:bazel               build system
 bazel-rules-java         -                           rules that Bazel looks for even without Java code
@@ -46,12 +46,12 @@ LIST
 libvirt-dev              module:libvirt              the node agent
 LIST
   [[ ${1:-all} != @(clang|all|outside|test|chaos|lint) ]] || cat <<'LIST'
-clang-19                 program:clang-19            compiler for the demo, tests and sanitizers
-lld-19                   -                           linker for clang
+clang-22                 program:clang-22            compiler for the demo, tests and sanitizers
+lld-22                   -                           linker for clang
 LIST
   [[ ${1:-all} != @(all|outside|test|chaos|lint) ]] || cat <<'LIST'
-libclang-rt-19-dev       -                           sanitizer runtimes and libFuzzer
-llvm-19                  -                           symbols in sanitizer reports
+libclang-rt-22-dev       -                           sanitizer runtimes and libFuzzer
+llvm-22                  -                           symbols in sanitizer reports
 libzstd-dev              module:libzstd              compression of cold cache values
 liblz4-dev               module:liblz4               compression of hot cache values
 libsqlite3-dev           module:sqlite3              examples/sqlite_kv
@@ -63,12 +63,11 @@ libuv1-dev               module:libuv                event loop for libraft
 libgtest-dev             module:gtest_main           tests
 libgmock-dev             module:gmock                tests
 libbenchmark-dev         module:benchmark            benchmarks
-clang-format-19          program:clang-format-19     tools/format
-clang-tidy-19            program:clang-tidy-19       tools/lint
+clang-format-22          program:clang-format-22     tools/format
+clang-tidy-22            program:clang-tidy-22       tools/lint
 shellcheck               program:shellcheck          tools/lint
 LIST
   [[ ${1:-all} != @(test|chaos) ]] || cat <<'LIST'
-cmake                    program:cmake               tools/check_cmake
 make                     program:make                tools/check_cmake
 python3-grpcio           python:grpc                 tests of the Python client
 python3-protobuf         python:google.protobuf      tests of the Python client
@@ -136,7 +135,7 @@ is_available() {
 }
 
 # Whether the tests' configuration can compile and link. clang prints the linker's bare name if it finds none.
-has_clang() { [[ $(clang-19 -print-prog-name=ld.lld 2>/dev/null) == /* ]]; }
+has_clang() { [[ $(clang-22 -print-prog-name=ld.lld 2>/dev/null) == /* ]]; }
 
 # The pkg-config modules in the list.
 blixard_modules() { blixard_packages outside | sed -n 's/.* module:\([^ ]*\).*/\1/p'; }
@@ -171,8 +170,17 @@ run_apt() {
   done
 }
 
+require_gcc() {
+  local version
+  version=$(g++ -dumpversion 2>/dev/null) || version=0
+  [ "${version%%.*}" -lt 16 ] || return 0
+  echo "Blixard needs g++ 16 or later on PATH; see docs/building.md." >&2
+  exit 2
+}
+
 ensure_packages() {
   local mode=$1 rows missing as_root=()
+  require_gcc
   rows=$(missing_packages "${2:-all}")
   [ -n "$rows" ] || return 0
   printf 'Missing dependencies:\n%s\n' "$rows" >&2

@@ -29,7 +29,7 @@ header_search_path() {
 # Prints the non-default directories of the programs that build actions run, separated by colons.
 program_search_path() {
   local program path
-  for program in protoc grpc_cpp_plugin pkg-config; do
+  for program in protoc grpc_cpp_plugin pkg-config g++; do
     if path=$(command -v "$program"); then echo "${path%/*}"; fi
   done | awk '!/^(\/usr)?\/bin$/ && !seen[$0]++' | paste -sd:
 }

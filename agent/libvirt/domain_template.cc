@@ -43,7 +43,7 @@ std::vector<std::string> ReadTenants(const XmlNode& domain) {
 
 bool AllowsTenant(const XmlNode& domain, const std::string& tenant) {
   const std::vector<std::string> listed = ReadTenants(domain);
-  return listed.empty() || std::ranges::count(listed, tenant) > 0;
+  return listed.empty() || std::ranges::contains(listed, tenant);
 }
 
 std::string ExpandText(const XmlNode& node, const Assignment& assignment) {

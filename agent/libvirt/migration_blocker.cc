@@ -45,7 +45,7 @@ std::set<std::string> ListOtherMounts() {
   if (!table) return {"/"};
   std::set<std::string> mounts;
   for (std::string device, path, type, rest; std::getline(table >> device >> path >> type, rest);) {
-    if (std::ranges::count(kLocalTypes, type) == 0 && absl::CUnescape(path, &path))
+    if (!std::ranges::contains(kLocalTypes, type) && absl::CUnescape(path, &path))
       mounts.insert(path);
   }
   return mounts;

@@ -7,8 +7,7 @@
 namespace blixard::agent {
 
 bool IsOwnMark(const Assignment& assignment, const std::string& mark) {
-  return mark == assignment.owner_id ||
-         std::ranges::count(assignment.inherited_owner_ids, mark) > 0;
+  return mark == assignment.owner_id || std::ranges::contains(assignment.inherited_owner_ids, mark);
 }
 
 std::string ExplainForeignGuest(const Assignment& assignment, const Guest& guest) {

@@ -193,7 +193,7 @@ void Reconciler::RecordScan(const absl::StatusOr<ActiveGuests>& active,
     if (active.ok() && active_) {
       changed = Find(*active, vm) != Find(*active_, vm) ||
                 (slot.report && Contradicts(*active, *slot.report)) ||
-                std::ranges::count(modified, vm) > 0;
+                std::ranges::contains(modified, vm);
     }
     if (!changed) continue;
     slot.due = std::min(slot.due, Clock::now());

@@ -286,16 +286,14 @@ Row PoolRow(const std::string& subject, const std::string& name, int threads, do
   const auto add = [&]<template <class> class Source>(const char* source) {
     return Register(name + "/" + source, threads, run(static_cast<ThreeSizes<Source>*>(nullptr)));
   };
-  return {
-    .subject = subject,
-    .benchmark = add.template operator()<Pool>("pool"),
-    .counter = counter,
-    .peers = {{.name = "mimalloc",
-               .benchmark = add.template operator()<FromMimalloc>("mimalloc"),
-               .ratio = target},
-              {.name = "TBB", .benchmark = add.template operator()<FromTbb>("tbb")},
-              {.name = "glibc", .benchmark = add.template operator()<FromGlibc>("glibc")}}
-  };
+  return {.subject = subject,
+          .benchmark = add.template operator()<Pool>("pool"),
+          .counter = counter,
+          .peers = {{.name = "mimalloc",
+                     .benchmark = add.template operator()<FromMimalloc>("mimalloc"),
+                     .ratio = target},
+                    {.name = "TBB", .benchmark = add.template operator()<FromTbb>("tbb")},
+                    {.name = "glibc", .benchmark = add.template operator()<FromGlibc>("glibc")}}};
 }
 
 constexpr auto kHoldSixteen = []<class Source>(Source*) { return HoldSixteen<Source>; };

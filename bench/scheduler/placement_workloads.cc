@@ -248,7 +248,7 @@ std::vector<Result> MeasureAll(const Options& options) {
   std::vector<Measurement> all;
   std::vector<Result> results;
   for (const Workload& workload : AllWorkloads()) {
-    if (!options.only.empty() && std::ranges::count(options.only, workload.name) == 0) continue;
+    if (!options.only.empty() && !std::ranges::contains(options.only, workload.name)) continue;
     const Measurement small = Measure(workload, tenth);
     Measurement& large = all.emplace_back(Measure(workload, options));
     large.time_growth = large.mean.value / small.mean.value;

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(cluster_daemon LANGUAGES CXX)
 
 set(BLIXARD_GIT_URL "" CACHE STRING "Blixard's repository; empty for the installed package")

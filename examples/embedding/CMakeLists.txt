@@ -1,6 +1,6 @@
 # The same programs with CMake. They need the package libblixard-dev (docs/building.md), then:
 #   cmake -B build && cmake --build build && ctest --test-dir build
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(embedding LANGUAGES CXX)
 find_package(GTest REQUIRED)
 find_package(blixard REQUIRED)

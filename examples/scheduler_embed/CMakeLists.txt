@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(scheduler_embed LANGUAGES CXX)
 
 set(BLIXARD_GIT_URL "" CACHE STRING "Blixard's repository; empty for the installed package")

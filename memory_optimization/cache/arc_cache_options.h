@@ -17,11 +17,6 @@ namespace blixard::memory {
 using CacheClock = std::function<uint64_t()>;
 uint64_t SteadyClockNs();
 
-namespace internal {
-// g++ 12 crashes on this conversion in the initializer of a member whose owner is itself a member.
-inline CacheClock DefaultCacheClock() { return SteadyClockNs; }
-}  // namespace internal
-
 // At least one of the two bounds must be set. Functions are called outside the cache's lock and may
 // use the cache, except that the weigher and the clock must not.
 template <class K, class V, class Keys = ArcCacheKeys<K>>
@@ -36,12 +31,12 @@ struct ArcCacheOptions {
   std::function<uint64_t(KeyView key, const V& value)> weigher = {};
   // Since the load; zero: for ever, and no clock is read.
   std::chrono::nanoseconds time_to_live = std::chrono::nanoseconds::zero();
-  CacheClock clock = internal::DefaultCacheClock();
+  CacheClock clock = SteadyClockNs;
   // Told of every value that leaves the cache, before the call that removed it returns. What it
   // throws reaches that call's caller; the cache stays right. Not called by the destructor.
   std::function<void(KeyView key, const V& value, RemovalReason reason)> on_removal = {};
   // Of the hash of text keys; empty: from the kernel's random source.
-  std::optional<uint64_t> hash_seed = {};  // with std::nullopt, g++ 12 may fail to link
+  std::optional<uint64_t> hash_seed = {};
 };
 
 }  // namespace blixard::memory

@@ -155,7 +155,7 @@ WordList ListFlags(const CLI::App* command) {
   WordList flags;
   for (; command != nullptr; command = command->get_parent()) {
     for (const CLI::Option* const option : command->get_options()) {
-      if (option->nonpositional() && std::ranges::count(flags, option->get_name()) == 0)
+      if (option->nonpositional() && !std::ranges::contains(flags, option->get_name()))
         flags.push_back(option->get_name());
     }
   }

@@ -23,7 +23,7 @@ void AddAliases(CLI::App& parent) {
   const std::vector<CLI::App*> commands = parent.get_subcommands([](CLI::App*) { return true; });
   for (const std::vector<std::string>& verbs : synonyms) {
     const auto has_verb = [&](const CLI::App* command) {
-      return std::ranges::count(verbs, command->get_name()) > 0;
+      return std::ranges::contains(verbs, command->get_name());
     };
     if (std::ranges::count_if(commands, has_verb) != 1) continue;
     CLI::App& command = **std::ranges::find_if(commands, has_verb);

@@ -119,7 +119,7 @@ class TargetRunner {
       return absl::InvalidArgumentError(word + " has an empty tenant; check for an unset variable");
     TargetObject object = {word.substr(0, slash), word.substr(slash + 1)};
     const bool has_flag =
-        std::ranges::count(command_.parse_order(), command_.get_option("--tenant")) > 0;
+        std::ranges::contains(command_.parse_order(), command_.get_option("--tenant"));
     if (!has_flag || object.tenant == tenant()) return object;
     return absl::InvalidArgumentError(absl::StrCat(word, " contradicts --tenant ", tenant()));
   }

@@ -116,7 +116,7 @@ absl::Status CheckTicks(const Options& options) {
 
 absl::Status CheckChoice(const char* name, const std::string& value,
                          const std::vector<std::string>& choices) {
-  if (value.empty() || std::ranges::count(choices, value) > 0) return absl::OkStatus();
+  if (value.empty() || std::ranges::contains(choices, value)) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat(name, ": want one of ", absl::StrJoin(choices, ", "), ", got \"", value, "\""));
 }

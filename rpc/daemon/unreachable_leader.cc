@@ -23,7 +23,7 @@ raft::ReplicaId UnreachableLeader::Observe(const v1::ReplicaStatus& self,
   const v1::ReplicaStatus* successor = nullptr;
   for (const v1::ReplicaStatus& peer : peers) {
     if (peer.unreachable_leader_term() != term || peer.cluster_id() != self.cluster_id() ||
-        std::ranges::count(voters, peer.replica_id()) == 0)
+        !std::ranges::contains(voters, peer.replica_id()))
       continue;
     ++reporters;
     if (peer.lost_data() || !ExplainNotReady(peer).empty()) continue;

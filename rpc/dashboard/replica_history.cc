@@ -74,7 +74,7 @@ const char* RoleOf(const Poll& poll, const v1::ReplicaStatus* replica) {
   if (replica == nullptr) return "unreachable";
   if (replica->role() == v1::ROLE_LEADER) return "leader";
   if (replica->role() != v1::ROLE_FOLLOWER) return "candidate";
-  const bool learns = std::ranges::count(poll.self.members().learners(), replica->replica_id()) > 0;
+  const bool learns = std::ranges::contains(poll.self.members().learners(), replica->replica_id());
   return learns ? "learner" : "follower";
 }
 

@@ -167,8 +167,8 @@ std::string ExplainFailedMaintenance(const ClusterState& state, scheduler::NodeI
   const scheduler::stored::NodeRecord& record = table.node(node);
   if (record.cordoned_by() == 0 && !record.in_maintenance()) return "";
   const auto& in_progress = table.operation(table.FindMaintenance()).maintenance().nodes();
-  if (std::ranges::count(in_progress, static_cast<uint32_t>(node),
-                         &scheduler::stored::Maintenance::Node::id) > 0)
+  if (std::ranges::contains(in_progress, static_cast<uint32_t>(node),
+                            &scheduler::stored::Maintenance::Node::id))
     return "";
   return absl::StrCat(
       record.cordoned_by() == 0 ? "" : absl::StrCat("see operation ", record.cordoned_by(), "; "),

@@ -74,7 +74,7 @@ absl::Status ReadState(const scheduler::ClusterState& state, const v1::ListDisks
     const auto disks = scheduler::lifecycle::FindDisks(state, vm);
     if (!disks) continue;
     if (request.has_tenant() && disks->tenant() != scheduler::TenantKey(request.tenant())) continue;
-    if (request.states().empty() || std::ranges::count(request.states(), int{disks->state()}) > 0)
+    if (request.states().empty() || std::ranges::contains(request.states(), int{disks->state()}))
       *response.add_disks() = DescribeDisks(vm, *disks);
   }
   return absl::OkStatus();

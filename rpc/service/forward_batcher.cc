@@ -55,7 +55,7 @@ bool ForwardBatcher::TryForward(ServerCall& call, const google::protobuf::Messag
   ++calls_;
   if (gathering_batcher != this) {
     if (stream->Flush()) ++batches_;
-  } else if (std::ranges::count(unflushed_streams, stream) == 0) {
+  } else if (!std::ranges::contains(unflushed_streams, stream)) {
     unflushed_streams.push_back(stream);
   }
   return true;

@@ -23,8 +23,7 @@ bool NeedsLeader(absl::string_view path) {
   constexpr std::array kReads = {BLIXARD_PATH(GetHeartbeat, false) BLIXARD_PATH(
       PlanRebalance, false) BLIXARD_LOAD_READS(BLIXARD_PATH)};
 #undef BLIXARD_PATH
-  return absl::StartsWith(path, "/blixard.v1.Membership/") ||
-         std::ranges::count(kReads, path) > 0 ||
+  return absl::StartsWith(path, "/blixard.v1.Membership/") || std::ranges::contains(kReads, path) ||
          (IsForOperators(path) && !absl::StartsWith(path, "/blixard.v1.Backup/"));
 }
 

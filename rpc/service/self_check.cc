@@ -23,7 +23,7 @@ void SelfCheck::ObservePeers(const raft::NodeStatus& node, Clock::time_point now
   peers_observed_at_ = now;
   if (std::exchange(term_, node.term) != node.term) awaited_.clear();
   std::erase_if(awaited_, [&](const auto& entry) {
-    return std::ranges::count(node.peers, entry.first, &raft::PeerStatus::id) == 0;
+    return !std::ranges::contains(node.peers, entry.first, &raft::PeerStatus::id);
   });
   for (const raft::PeerStatus& peer : node.peers) {
     Awaited& awaited = awaited_[peer.id];

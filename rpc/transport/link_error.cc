@@ -13,7 +13,7 @@ bool LinkError::Set(absl::string_view error, std::chrono::steady_clock::time_poi
     logged_.clear();
     minute_end_ = now + std::chrono::minutes(1);
   }
-  if (logged_.size() == kMaxLogsPerMinute || std::ranges::count(logged_, text_) > 0) return false;
+  if (logged_.size() == kMaxLogsPerMinute || std::ranges::contains(logged_, text_)) return false;
   logged_.push_back(text_);
   return true;
 }

@@ -56,7 +56,7 @@ void SendQueue::Push(const raft::Message& message) {
                       .session = message.context,
                       .previous = message.log.index,
                       .entries = message.entries.size()};
-    if (std::ranges::count(lane.segments, append, &Segment::last_append) > 0) return;
+    if (std::ranges::contains(lane.segments, append, &Segment::last_append)) return;
   }
   raft::EncodeMessage(message, lane.buffer);
   lane.CloseFullSegment(append);

@@ -115,7 +115,7 @@ Bitmap SetCache::Tolerated(absl::Span<const Toleration> tolerations, TaintEffect
   const auto holds = [&](const ProfileView& node, size_t) {
     return node.CountUntolerated(tolerations, effect) <= limit;
   };
-  if (!tolerations.empty() && std::ranges::count(tolerations, "", &Toleration::key) == 0) {
+  if (!tolerations.empty() && !std::ranges::contains(tolerations, "", &Toleration::key)) {
     Exceptions exceptions = {.of = GetPartition(kTaints)};
     for (const Toleration& toleration : tolerations) {
       key_ = toleration.key;

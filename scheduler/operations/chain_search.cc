@@ -131,7 +131,7 @@ ChainSearch::Chain ChainSearch::FindChain(uint32_t vm, size_t max_cost, float li
         !draft_.PartsHold(row, draft_.PartsWithout(row, ejection.vms), claim.demand)) {
       return false;
     }
-    if (std::ranges::count(tried_rows, row) > 0 || !draft_.RulesAccept(vm, row)) {
+    if (std::ranges::contains(tried_rows, row) || !draft_.RulesAccept(vm, row)) {
       rejected_row = row;
     } else if (ConfirmEstimates(ejection, row)) {
       if (arrival) score += EstimateLoadCost(ejection);

@@ -87,7 +87,7 @@ class GreedyPass {
                              strategy_.memory_weight * static_cast<float>(size.of[1]) / total_[1]);
       if (best && rank >= best->rank) return;
       const uint64_t shapes = HashShapes(ejection.vms);
-      if (std::ranges::count(tried, shapes) > 0) return;
+      if (std::ranges::contains(tried, shapes)) return;
       const auto failed = failures_.find(shapes);
       if (failed == failures_.end() || failed->second < kMaxFailuresAlike) {
         best = Gain{.vms = ejection.vms, .rank = rank};

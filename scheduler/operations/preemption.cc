@@ -260,7 +260,7 @@ class GangPreemption {
     for (Preemptor& vm : gang_) {
       shortfalls_.emplace_back(engine.ledger.fleet(), vm.claim);
       for (const auto group : FindTyingGroups(engine.ledger.groups(), vm.claim)) {
-        if (std::ranges::count(tying_, group) == 0) tying_.push_back(group);
+        if (!std::ranges::contains(tying_, group)) tying_.push_back(group);
       }
     }
   }

@@ -12,8 +12,6 @@
 namespace blixard::scheduler {
 
 // For each required rule, the number of members beyond what it allows.
-// The inline size is that of VmList, because g++ 12 folds the code of two sizes and then reports
-// false -Warray-bounds errors.
 using RuleExcess = absl::InlinedVector<uint32_t, 8>;
 
 // The rules of the VM's groups, before or after the VM has left `vm.holding`.

@@ -81,7 +81,7 @@ bool TargetSearch::MoveWithTies(uint32_t vm, size_t max_moves, float limit) {
   std::vector<VmList> units = {VmList(closure.begin(), closure.end())};
   ForEachTie(draft_.groups(), draft_.vms()[vm].claim, [&](auto group, const auto& rule) {
     VmList unit = TiedInDomain(vm, group, rule);
-    if (unit.size() > 1 && std::ranges::count(units, unit) == 0) units.push_back(std::move(unit));
+    if (unit.size() > 1 && !std::ranges::contains(units, unit)) units.push_back(std::move(unit));
   });
   std::ranges::stable_sort(units, {}, [](const VmList& unit) { return unit.size(); });
   const auto can_move = [&](uint32_t member) { return draft_.CanMove(member); };
@@ -112,7 +112,7 @@ void TargetSearch::AddTiedToNode(Wanted& wanted) const {
     Amounts sum;
     for (const uint32_t vm : TiedInDomain(wanted.vm, group, rule)) {
       sum = sum + draft_.resident(vm).size;
-      if (draft_.load() != nullptr && std::ranges::count(wanted.released, vm) == 0)
+      if (draft_.load() != nullptr && !std::ranges::contains(wanted.released, vm))
         wanted.released.push_back(vm);
     }
     wanted.size = Max(wanted.size, sum);

@@ -34,7 +34,7 @@ Demand GrowingAmounts(const Demand& from, const Demand& to) {
 
 Misfit CheckNewNodeConstraints(const ProfileView& node, const VmSpec& from, const VmSpec& to) {
   for (const LabelExpression& expression : to.required) {
-    const bool is_new = std::ranges::count(from.required, expression) == 0;
+    const bool is_new = !std::ranges::contains(from.required, expression);
     if (is_new && !node.Matches(expression)) return Misfit::kLabels;
   }
   if (to.alternatives != from.alternatives && !node.MatchesAlternatives(to)) {
@@ -54,7 +54,7 @@ Misfit CheckNewConstraints(Engine& engine, const Claim& from, size_t row, const 
   joining.group_count = 0;
   const auto had = absl::MakeSpan(from.groups).first(from.group_count);
   for (const auto group : absl::MakeSpan(to.groups).first(to.group_count)) {
-    if (std::ranges::count(had, group) == 0) joining.groups[joining.group_count++] = group;
+    if (!std::ranges::contains(had, group)) joining.groups[joining.group_count++] = group;
   }
   if (misfit != Misfit::kNone || joining.group_count == 0) return misfit;
   // Spread depends on the VM's other constraints, so this takes a whole query.

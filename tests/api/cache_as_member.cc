@@ -1,4 +1,4 @@
-// A class may hold a cache with a default member initializer. g++ 12 does not instantiate some
+// A class may hold a cache with a default member initializer. g++ has failed to instantiate some
 // constructors that such an initializer needs. Any other use of them hides the link error, so this
 // program contains nothing else.
 #include "memory_optimization/arc_cache.h"

@@ -21,7 +21,7 @@ Bytes MakeBytes();
 
 def compile_pools(*pools: str) -> subprocess.CompletedProcess[str]:
     uses = "".join(f"{pool}.Acquire().Reset();" for pool in pools)
-    command = ["g++", "-std=c++20", "-DBLIXARD_NO_GLOG_MACROS", "-fsyntax-only", "-I.", "-xc++", "-"]
+    command = ["g++", "-std=c++23", "-DBLIXARD_NO_GLOG_MACROS", "-fsyntax-only", "-I.", "-xc++", "-"]
     return subprocess.run(command, input=f"{PROGRAM} void Use() {{ {uses} }}", capture_output=True, text=True,
                           check=False)
 

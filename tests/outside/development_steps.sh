@@ -15,7 +15,7 @@ for offered in /packages/*.headers; do
   test -s "$offered"
   part=$(basename "$offered" .headers)
   sed 's/.*/#include <&>/' "$offered" |
-    g++ $(pkg-config --cflags "blixard_$part") -Wall -Wextra -Werror -fsyntax-only -x c++ -
+    g++ $(pkg-config --cflags "blixard_$part") -Wall -Wextra -Werror -Wno-cpp -fsyntax-only -x c++ -
 done
 
 # Nothing is missing in a library with what it names as its needs, nothing is in two of them.
@@ -61,7 +61,7 @@ done
 
 # A part that there is, and its neighbours.
 cat >CMakeLists.txt <<'TEXT'
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(wanted LANGUAGES CXX)
 find_package(blixard ${version} REQUIRED COMPONENTS ${part})
 TEXT

@@ -19,7 +19,7 @@ g++ -shared -fPIC -Wl,-z,defs,-z,text "$sources/shared_object.cc" -o whole.so \
 ./host ./whole.so whole-data
 
 cat >CMakeLists.txt <<TEXT
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(plugin LANGUAGES CXX)
 find_package(blixard REQUIRED)
 add_library(plugin MODULE "$sources/shared_object.cc")

@@ -60,7 +60,8 @@ class LinkTest(unittest.TestCase):
         self.other = f"-I{self.work}/other"
 
     def compile(self, source: str, *flags: str) -> subprocess.CompletedProcess[str]:
-        command = ["g++", "-std=c++20", "-O2", "-fPIC", "-Wall", "-Wextra", "-Werror", "-I.", "-xc++", "-", "-xnone"]
+        warnings = ["-Wall", "-Wextra", "-Werror", "-Wno-cpp"]  # Debian's Abseil causes a #warning
+        command = ["g++", "-std=c++23", "-O2", "-fPIC", *warnings, "-I.", "-xc++", "-", "-xnone"]
         return subprocess.run([*command, *flags], input=f'#include "{GUARD}"\n{source}', capture_output=True,
                               text=True, check=False)
 

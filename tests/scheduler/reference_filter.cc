@@ -35,7 +35,7 @@ Misfit CheckAttributes(const Ledger& ledger, const Claim& claim, size_t row) {
   }
   const bool is_admitted =
       node.tenants.empty() ||
-      std::ranges::count(node.tenants, ledger.tenants().at(claim.tenant).name) > 0;
+      std::ranges::contains(node.tenants, ledger.tenants().at(claim.tenant).name);
   if (!is_admitted) return Misfit::kReserved;
   const auto reaches = [&](const std::string& pool) {
     return pool.empty() || Selects(PoolNamed(fleet, pool).spec, node);

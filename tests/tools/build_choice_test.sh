@@ -22,7 +22,7 @@ expect() {
 fake bazel 'echo "bazel $*"; exit 1'
 # shellcheck disable=SC2016
 fake bazel-real '[ "$1" = --version ] || sed -n "s/^test //p" "${1#--bazelrc=}"'
-fake clang-19 'echo /usr/bin/ld.lld'
+fake clang-22 'echo /usr/bin/ld.lld'
 fake dpkg-query 'echo install ok installed'
 fake apt-get 'echo apt has failed; exit 100'
 fake sudo '"$@"'
@@ -48,10 +48,10 @@ expect '' tools/bazel test --config=opt //...
 expect '' tools/bazel test -c dbg //...
 
 # Without the linker, and then without the compiler.
-fake dpkg-query '[[ $* == *lld-19 ]] || echo install ok installed'
+fake dpkg-query '[[ $* == *lld-22 ]] || echo install ok installed'
 for clang in 'echo ld.lld' 'exit 127'; do
-  fake clang-19 "$clang"
-  expect "clang 19 or lld is unavailable*$release" tools/demo --no-install
-  expect "*clang 19 or lld is unavailable*$release" tools/demo
+  fake clang-22 "$clang"
+  expect "clang 22 or lld is unavailable*$release" tools/demo --no-install
+  expect "*clang 22 or lld is unavailable*$release" tools/demo
   expect '--config=opt' tools/bazel test //...
 done

@@ -54,6 +54,13 @@ module extra ''
 touch "$prefix/include/extra.h"
 expect 0 '' ensure_packages install
 
+# An older compiler is refused before anything is installed.
+with_gcc_14() {
+  g++() { echo 14.2.0; }
+  "$@"
+}
+expect 2 'Blixard needs g++ 16 or later on PATH*' with_gcc_14 ensure_packages install
+
 # apt is retried while another process holds its lock, and only then.
 locked_twice() {
   echo >>"$TEST_TMPDIR/attempts"
@@ -77,8 +84,8 @@ changed_settings() {
 }
 expect 0 'build --define=version_libvirt-dev=libvirt_dev_9_0' changed_settings 'zlib 1' $'zlib 1\nlibvirt-dev 9.0'
 expect 0 'build --define=version_zlib=zlib_2' changed_settings $'zlib 1\nlibfmt 9' $'zlib 2\nlibfmt 9'
-expect 0 'build --define=version_clang-19=* build:clang --action_env=*' \
-  changed_settings 'zlib 1' $'zlib 1\nclang-19 19.1'
+expect 0 'build --define=version_clang-22=* build:clang --action_env=*' \
+  changed_settings 'zlib 1' $'zlib 1\nclang-22 19.1'
 
 # Every package that a system library names is a known dependency.
 grep -oP 'packages = \[\K[^]]*' third_party/system/BUILD.bazel | tr -d '" ' | tr , '\n' | sort -u >"$TEST_TMPDIR/named"

@@ -15,21 +15,23 @@ load(":header_sets.bzl", "choose_header_sets")
 _WITH_CLANG = "//tools/cc:headers_are_precompiled"
 _WITH_GCC = "//tools/cc:headers_are_precompiled_by_gcc"
 
+# What .bazelrc sets in this workspace. Another workspace need not set it for our sources.
+_LANGUAGE = ["-std=c++23", "-Wno-cpp"]
+
 # g++ ignores a precompiled header that was made with other macros, and by default does so silently.
 GCC_HEADER_OPTIONS = ["-DGLOG_USE_GLOG_EXPORT", "-Winvalid-pch", "-ffp-contract=off"]
 
-# In a large unit, g++ 12 folds identical functions of different template instances, and then reports -Warray-bounds
+# In a large unit, g++ folds identical functions of different template instances, and then reports -Warray-bounds
 # with the wrong instance's size.
 _GCC_OPTIONS = GCC_HEADER_OPTIONS + ["-fno-ipa-icf"]
 
-# The dependency file must list the sources of a precompiled header, by relative paths. Otherwise Bazel would not
-# compile its users again after one of them has changed.
-_CLANG_DEPENDENCIES = ["-Xclang", "-isysroot", "-Xclang", "."]
+# The dependency file must list the sources of a precompiled header. Otherwise Bazel would not compile its users again
+# after one of them has changed.
 _GCC_DEPENDENCIES = ["-fpch-deps"]
 
 # At -O0, clang would reject a header that was precompiled at -O1, although only __OPTIMIZE__ and
 # __NO_INLINE__ differ. Bazel already ensures that the header is up to date.
-_CLANG_OPTIONS = _CLANG_DEPENDENCIES + ["-Xclang", "-fno-validate-pch"]
+_CLANG_OPTIONS = ["-Xclang", "-fno-validate-pch"]
 
 # g++ vectorizes comparisons only without floating-point traps.
 _VECTORIZED = ["-fno-trapping-math"]
@@ -69,8 +71,9 @@ def _with_options(arguments):
         arguments["features"] = arguments.get("features", []) + ["-layering_check"]
     if not arguments.get("srcs"):
         return arguments
+    language = _LANGUAGE if repository else []
     if arguments.get("copts"):
-        return dict(arguments, copts = arguments["copts"] + _UNFUSED)
+        return dict(arguments, copts = language + arguments["copts"] + _UNFUSED)
     package = native.package_name()
     deps = arguments.get("deps", [])
     is_hot = ("%s:%s" % (package, arguments["name"])).startswith(_HOT_CODE)
@@ -94,11 +97,11 @@ def _with_options(arguments):
     elif is_small_work:
         level = ["-O1"]
 
-        # g++ 14 rejects a header of -O2 at -O1, because of -munroll-only-small-loops, and parses its text instead.
+        # g++ rejects a header of -O2 at -O1, because of -munroll-only-small-loops, and parses its text instead.
         gcc_options.append("-Wno-invalid-pch")
     return dict(
         arguments,
-        copts = (_VECTORIZED if is_vectorized else []) + _UNFUSED +
+        copts = language + (_VECTORIZED if is_vectorized else []) + _UNFUSED +
                 select({"//tools/cc:optimized": level, "//tools/cc:quick": [], "//conditions:default": []}) +
                 select({_WITH_CLANG: clang_options, _WITH_GCC: gcc_options, "//conditions:default": []}),
         deps = deps + select({_WITH_CLANG: [home + clang], _WITH_GCC: [home + gcc], "//conditions:default": []}),

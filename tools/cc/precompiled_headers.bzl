@@ -37,10 +37,9 @@ def _precompiled_headers_impl(ctx):
         arguments.add_all(["-xc++-header", header, "-o", output])
     else:
         # Templates are instantiated here rather than in each file. The output is reproducible, and has no path of this
-        # build: clang reads standard input, and records our headers relative to the working directory.
+        # build: clang reads standard input, and records our headers below /proc/self/cwd.
         output = ctx.actions.declare_file(ctx.label.name + ".pch")
         arguments.add_all(["-fpch-instantiate-templates", "-Xclang", "-fno-pch-timestamp"])
-        arguments.add_all(["-relocatable-pch", "-isysroot", "/proc/self/cwd"], before_each = "-Xclang")
         arguments.add_all(ctx.files.base, before_each = "-include-pch")
         arguments.add_all(["-xc++-header", "-", "-o", output])
 

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from header_tree import Layer, plan_layers
 
-TIDY = "clang-tidy-19"
+TIDY = "clang-tidy-22"
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)[">]', re.MULTILINE)
 # System headers that no macro of the including file configures: the standard library's, and those of these libraries.
 SELF_CONTAINED = re.compile(r"[a-z_]+|(absl|fmt|glog|gmock|gtest|google|grpcpp)/.*\.h|(CLI|nlohmann)/.*\.hpp")
@@ -55,7 +55,7 @@ class ClangTidy:
         """`seconds` is the time limit from now on, or None for no limit."""
         self.scratch = scratch
         self.deadline = None if seconds is None else time.monotonic() + seconds
-        self.flags = ["-std=c++20", "-I.", "-isystem", str(scratch), "-isystem", "/usr/include/libxml2"]
+        self.flags = ["-std=c++23", "-I.", "-isystem", str(scratch), "-isystem", "/usr/include/libxml2"]
         self.toolchain = toolchain_digest()
         self.precompiled: dict[Layer, Future[list[str]]] = {}
         self.passes = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "blixard-lint"
@@ -114,7 +114,7 @@ class ClangTidy:
         source.write_text("".join(f'#include "{header}"\n' for header in sorted(layer.headers)) + KEEP_MACROS)
         pch = str(source.with_suffix(".pch"))
         inherited = self.flags_of(layer.parent)
-        command = ["clang++-19", *inherited, "-w", "-fpch-instantiate-templates", "-xc++-header", str(source)]
+        command = ["clang++-22", *inherited, "-w", "-fpch-instantiate-templates", "-xc++-header", str(source)]
         # If a header is broken, the analysis of its users reports the error.
         if self.seconds_left() == 0 or subprocess.run([*command, "-o", pch], capture_output=True).returncode:
             return inherited

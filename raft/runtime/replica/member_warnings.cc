@@ -48,7 +48,7 @@ void MemberWarnings::ReviewPeers() {
   for (const PeerStatus& peer : node_.GetStatus().peers) {
     if (!peer.lost_data) continue;
     lost.push_back(peer.id);
-    if (std::ranges::count(lost_peers_, peer.id) == 0)
+    if (!std::ranges::contains(lost_peers_, peer.id))
       WarnOfMember(node_, peer.id, "lost acknowledged log entries, and counts in no quorum");
   }
   lost_peers_ = std::move(lost);

@@ -41,7 +41,7 @@ absl::Status SessionChangeError(const SessionUse& use, const std::string& record
 }  // namespace
 
 absl::Status CheckSessionRecord(FileSystem& files, const SessionUse& use, const RecoveredLog& log) {
-  const bool has_requests = std::ranges::count(log.entries, EntryType::kCommand, &Entry::type) > 0;
+  const bool has_requests = std::ranges::contains(log.entries, EntryType::kCommand, &Entry::type);
   const std::string other = SessionRecordPath(use.directory, !use.has_sessions);
   absl::Status found = files.Open(other, OpenMode::kReadOnly).status();
   if (found.ok()) {

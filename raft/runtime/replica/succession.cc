@@ -88,7 +88,7 @@ bool Succession::IsPollOverdue() const {
   const uint32_t timeout = node_.config().election_ticks;
   const bool can_wait = answers_.empty() && reason_ != TransferReason::kStopping;
   const auto is_awaited = [this](ReplicaId id) {
-    return node_.IsReplicatingVoter(id) && std::ranges::count(answers_, id, &Fitness::id) == 0;
+    return node_.IsReplicatingVoter(id) && !std::ranges::contains(answers_, id, &Fitness::id);
   };
   return now_ >= polled_at_ + (can_wait ? timeout : timeout / 3 + 1) ||
          std::ranges::none_of(node_.configuration().voters, is_awaited);
@@ -102,9 +102,9 @@ void Succession::OnNote(const PeerNote& note) {
     return SendPeerNote(node_, EncodeFitness(fitness, note), transport_);
   }
   if (note.kind != PeerNote::Kind::kFitness || !node_.configuration().HasVoter(note.peer)) return;
-  if (std::ranges::count(ever_answered_, note.peer) == 0) ever_answered_.push_back(note.peer);
+  if (!std::ranges::contains(ever_answered_, note.peer)) ever_answered_.push_back(note.peer);
   if (reason_ == TransferReason::kNone || note.values[0] != polled_at_) return;
-  if (std::ranges::count(answers_, note.peer, &Fitness::id) > 0) return;
+  if (std::ranges::contains(answers_, note.peer, &Fitness::id)) return;
   answers_.push_back(DecodeFitness(note));
   if (answers_.size() == asked_) Decide();
 }
@@ -300,7 +300,7 @@ void Succession::EndRequest(const absl::Status& status) {
 // Older releases do not answer, but can lead.
 ReplicaId Succession::FindSilentVoter() const {
   for (const ReplicaId id : node_.configuration().voters) {
-    if (node_.IsReplicatingVoter(id) && std::ranges::count(ever_answered_, id) == 0) return id;
+    if (node_.IsReplicatingVoter(id) && !std::ranges::contains(ever_answered_, id)) return id;
   }
   return kNoReplica;
 }

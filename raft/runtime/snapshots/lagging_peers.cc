@@ -92,7 +92,7 @@ void LaggingPeers::Tick() {
   if (peers_.empty() && !keeps_log_) return;
   const std::vector<PeerStatus> statuses = node_.GetStatus().peers;
   std::erase_if(peers_, [&](const auto& entry) {
-    return std::ranges::count(statuses, entry.first, &PeerStatus::id) == 0;
+    return !std::ranges::contains(statuses, entry.first, &PeerStatus::id);
   });
   for (const PeerStatus& status : statuses) {
     if (const auto peer = peers_.find(status.id); peer != peers_.end()) Tick(status, peer->second);

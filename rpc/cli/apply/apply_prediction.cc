@@ -85,8 +85,8 @@ class RefusalPredictor {
   void PredictPools() {
     PhasePlan& pools = plan_.phases[manifest::kPools];
     const bool is_alone = pools.details.size() == 1 &&
-                          std::ranges::count(plan_.phases[manifest::kDefinitions].details,
-                                             std::string("node"), &manifest::Detail::kind) == 0;
+                          !std::ranges::contains(plan_.phases[manifest::kDefinitions].details,
+                                                 std::string("node"), &manifest::Detail::kind);
     for (size_t i = 0; i < pools.details.size(); ++i) {
       const bool is_default = std::get<v1::SetPoolRequest>(pools.FirstRequest(i)).default_storage();
       TryWrites(pools, i, is_alone || !is_default ? "" : AlsoChanges("nodes or other pools"));
@@ -107,8 +107,8 @@ class RefusalPredictor {
           own != response->nodes().end()
               ? own->reason() == v1::REASON_FILTER
               : response->suitable() == 0 &&
-                    std::ranges::count(response->others().filters(), v1::REASON_FILTER,
-                                       &v1::NodesByFilter::reason) > 0;
+                    std::ranges::contains(response->others().filters(), v1::REASON_FILTER,
+                                          &v1::NodesByFilter::reason);
       if (is_filtered) return absl::UnknownError("a filter refuses new VMs of their size");
       if (own != response->nodes().end() && own->reason() != v1::REASON_NONE)
         return absl::ResourceExhaustedError("the VM does not fit: " +

@@ -149,7 +149,7 @@ absl::StatusOr<ApplyPlan> PlanApply(ManifestReader& files, const LiveObjects& li
                          .options = options,
                          .owner = scoped(manifest.has_name() ? manifest.name() : kUnnamedOwner),
                          .author = scoped(manifest.has_name() ? manifest.name() : files.origin()),
-                         .plan = ApplyPlan()};  // g++ 14 warns about its aggregate initialization
+                         .plan = ApplyPlan()};
   builder.plan.is_tenant_role = live.is_tenant_role;
   PlanDefinitions(builder);
   PlanListedVms(builder);

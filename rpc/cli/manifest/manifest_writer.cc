@@ -79,7 +79,7 @@ bool IsText(const Field* field) {
 // quotes that the syntax needs.
 bool NeedsQuotes(const std::string& text) {
   constexpr std::array kWords = {"y", "n", "yes", "no", "on", "off", "true", "false", "null"};
-  if (std::ranges::count(kWords, absl::AsciiStrToLower(text)) > 0) return true;
+  if (std::ranges::contains(kWords, absl::AsciiStrToLower(text))) return true;
   return text.empty() || !(absl::ascii_isalpha(text[0]) || absl::EndsWith(text, "iB"));
 }
 

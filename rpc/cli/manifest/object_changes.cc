@@ -54,10 +54,10 @@ void PatchSelectors(const v1::VmNeeds& live, const v1::VmNeeds& wanted, const Ke
   if (keys.contains("policy")) patch.set_policy(wanted.policy());
   // Leaving and joining again could swap a shared group for the tenant's own of that name.
   for (const std::string& group : live.groups()) {
-    if (std::ranges::count(wanted.groups(), group) == 0) patch.add_remove_groups(group);
+    if (!std::ranges::contains(wanted.groups(), group)) patch.add_remove_groups(group);
   }
   for (const std::string& group : wanted.groups()) {
-    if (std::ranges::count(live.groups(), group) == 0) patch.add_groups(group);
+    if (!std::ranges::contains(live.groups(), group)) patch.add_groups(group);
   }
 }
 

@@ -56,7 +56,7 @@ void WarnIfQuorumIsAtStake(const std::vector<std::string>& drained, const Comman
   std::set<std::string> cordoned_replicas;
   for (const v1::Node& host : hosts->nodes()) {
     const std::string& replica = host.traits().labels().at(kReplicaLabel);
-    if (std::ranges::count(drained, host.name()) > 0) drained_replicas.insert(replica);
+    if (std::ranges::contains(drained, host.name())) drained_replicas.insert(replica);
     if (host.traits().cordoned()) cordoned_replicas.insert(replica);
   }
   if (drained_replicas.empty()) return;

@@ -251,9 +251,9 @@ absl::Status FollowOperation(const CommandContext& context, const RunFlags& flag
                  : UnfinishedError(operation, "awaits confirmation");
     }
     if (until == Until::kHandedOver && !AwaitsOwner(response) &&
-        std::ranges::count(operation.maintenance().nodes(),
-                           v1::Maintenance::Node::AWAITING_CONFIRMATION,
-                           &v1::Maintenance::Node::phase) > 0)
+        std::ranges::contains(operation.maintenance().nodes(),
+                              v1::Maintenance::Node::AWAITING_CONFIRMATION,
+                              &v1::Maintenance::Node::phase))
       return absl::OkStatus();
     stuck_polls = IsStuck(response) ? stuck_polls + 1 : 0;
     if (until != Until::kFinished && stuck_polls >= kPollsUntilBlocked)

@@ -42,7 +42,7 @@ absl::Status SendCreate(v1::CreateVmRequest request, const VmFlags& flags,
   if (!status.ok() || response->has_placement()) return status;
   const auto& reasons = response->no_fit().reasons();
   const bool lacks_pool =
-      std::ranges::count(reasons, v1::REASON_POOL_CAPACITY, &v1::NodesByReason::reason) > 0;
+      std::ranges::contains(reasons, v1::REASON_POOL_CAPACITY, &v1::NodesByReason::reason);
   return absl::NotFoundError(fmt::format(
       "cannot place VM \"{}\": {}; see blixardctl vm explain for details, or {}", name,
       DescribeNoFit(response->no_fit()),
@@ -60,7 +60,6 @@ absl::Status SubmitAdoption(v1::CreateVmRequest request, const VmFlags& flags,
   vm.mutable_resources()->Swap(request.mutable_resources());
   vm.mutable_needs()->Swap(request.mutable_needs());
   vm.mutable_labels()->swap(*request.mutable_labels());
-  // Copied, because RepeatedField::Swap of protobuf 33 causes a false warning in g++ 12.
   *vm.mutable_cells() = request.cells();
   *vm.mutable_gpus() = request.gpus();
   return SubmitVms(context, flags.submit, batch, false);
@@ -101,7 +100,7 @@ absl::StatusOr<ResourceFlags> ParseSize(absl::string_view text, ResourceFlags si
   const std::vector<std::string> parts = absl::StrSplit(text, ':');
   const absl::Status invalid =
       absl::InvalidArgumentError("want NAME or NAME:VCPU:MEMORY[:DISK], e.g. db-1:8:32G");
-  if (parts.size() < 2 || parts.size() > 3 || std::ranges::count(parts, "") > 0) return invalid;
+  if (parts.size() < 2 || parts.size() > 3 || std::ranges::contains(parts, "")) return invalid;
   std::vector<std::string> arguments = {"--vcpu=" + parts[0], "--memory-gib=" + parts[1]};
   if (parts.size() == 3) arguments.push_back("--disk-gib=" + parts[2]);
   CLI::App parser;
@@ -157,7 +156,7 @@ template <class Response, class Result>
 std::string Summarize(const Response& response, const Repeated<Result>& results) {
   std::string text = fmt::format("{} of {} VMs", CountPlaced(results), results.size());
   if (response.has_no_fit()) text += "; " + DescribeNoFit(response.no_fit());
-  if (std::ranges::count(results, v1::VM_OUTCOME_OVER_QUOTA, &Result::outcome) > 0)
+  if (std::ranges::contains(results, v1::VM_OUTCOME_OVER_QUOTA, &Result::outcome))
     text += "; " + Words(v1::VM_OUTCOME_OVER_QUOTA);
   if (!response.plugin_error().empty()) text += "; " + EscapeText(response.plugin_error());
   if (response.search_gave_up()) {

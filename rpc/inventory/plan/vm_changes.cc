@@ -199,7 +199,7 @@ class VmUpdate {
       const bool has_value = !boundary.values().empty();
       if (!is_missing &&
           (found->op() != v1::LabelExpression::IN ||
-           (has_value && std::ranges::count(found->values(), boundary.values(0)) > 0)))
+           (has_value && std::ranges::contains(found->values(), boundary.values(0)))))
         continue;
       item_.Warn(absl::StrCat(is_missing ? "may move to another " : "requires another ", key,
                               "; use blixardctl vm set --require '",

@@ -56,7 +56,6 @@ void TreeBuilder::Open(Kind kind) {
   const Subtree start = {
       .index = Store({.kind = kind, .line = line_}), .values = values_, .bytes = bytes_};
   Count({.values = 1});
-  // In place, because g++ 14 warns about destroying a temporary's empty hash set.
   Collection& collection = open_.emplace_back();
   collection.start = start;
   collection.next = kind == Kind::kMapping ? Next::kKey : Next::kItem;

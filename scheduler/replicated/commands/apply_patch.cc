@@ -22,7 +22,7 @@ namespace {
 template <class Item>
 void Upsert(const std::vector<Item>& set, const auto& key, std::vector<Item>& items) {
   const auto is_replaced = [&](const Item& item) {
-    return std::ranges::count(set, std::invoke(key, item), key) > 0;
+    return std::ranges::contains(set, std::invoke(key, item), key);
   };
   const auto position = std::ranges::find_if(items, is_replaced) - items.begin();
   std::erase_if(items, is_replaced);
@@ -32,7 +32,7 @@ void Upsert(const std::vector<Item>& set, const auto& key, std::vector<Item>& it
 template <class Item>
 void Remove(const ListPatch<Item>& patch, const auto& key, std::vector<Item>& items) {
   std::erase_if(items, [&](const Item& item) {
-    return patch.remove_all || std::ranges::count(patch.remove, std::invoke(key, item)) > 0;
+    return patch.remove_all || std::ranges::contains(patch.remove, std::invoke(key, item));
   });
 }
 
@@ -102,11 +102,10 @@ absl::Status CheckDeviceCount(const std::vector<DeviceSpec>& devices) {
 void PatchResources(const NodePatch& patch, NodeSpec& node) {
   std::erase_if(node.cell_resources, [&](const CellResource& each) {
     return std::ranges::count(patch.others.remove, each.name) +
-               std::ranges::count(patch.others.set, each.name, &NamedAmount::name) >
-           0;
+           std::ranges::contains(patch.others.set, each.name, &NamedAmount::name);
   });
   std::erase_if(node.others, [&](const NamedAmount& each) {
-    return std::ranges::count(patch.cell_resources, each.name, &CellResource::name) > 0;
+    return std::ranges::contains(patch.cell_resources, each.name, &CellResource::name);
   });
   Patch(patch.others, &NamedAmount::name, node.others);
   Upsert(patch.cell_resources, &CellResource::name, node.cell_resources);
@@ -187,7 +186,7 @@ void KeepNewerAttributes(const NodeSpec& before, const Replacement& write, NodeS
     node.device_cells = MatchDeviceCells(before, node);
   if (!keeps(TraitField::kCellResources, node.cell_resources)) return;
   for (const CellResource& each : before.cell_resources) {
-    if (std::ranges::count(node.others, each.name, &NamedAmount::name) == 0)
+    if (!std::ranges::contains(node.others, each.name, &NamedAmount::name))
       node.cell_resources.push_back(each);
   }
 }
@@ -255,7 +254,7 @@ void ApplyPatch(const TenantPatch& patch, TenantQuota& quota) {
 void ApplyPatch(const GroupPatch& patch, std::vector<GroupRule>& rules) {
   const auto key = [](const GroupRule& rule) { return std::tie(rule.kind, rule.key); };
   std::erase_if(rules, [&](const GroupRule& rule) {
-    return patch.rules.remove_all || std::ranges::count(patch.rules.remove, key(rule), key) > 0;
+    return patch.rules.remove_all || std::ranges::contains(patch.rules.remove, key(rule), key);
   });
   Upsert(patch.rules.set, key, rules);
 }

@@ -26,7 +26,7 @@ bool HasPendingMember(const Editor& editor, const std::string& group) {
     if (record.submission().batch().find(group) == std::string::npos) return true;
     for (const NewVm& vm : ReadBatch(record.submission().batch())) {
       const SharedNeeds needs = editor.state().specs().Find(vm.needs);
-      has_member |= needs && std::ranges::find(needs->groups, group) != needs->groups.end();
+      has_member |= needs && std::ranges::contains(needs->groups, group);
     }
     return !has_member;
   });

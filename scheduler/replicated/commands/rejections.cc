@@ -53,13 +53,13 @@ std::string AdoptionCause(const VmSpec& vm, const NodeSpec& node) {
   const size_t cells = std::max<size_t>(node.cells.size(), 1);
   if (vm.cells > cells) return lacks(absl::StrCat(vm.cells, " NUMA cells"), cells);
   for (const NamedAmount& resource : vm.others) {
-    if (std::ranges::count(node.others, resource.name, &NamedAmount::name) == 0)
+    if (!std::ranges::contains(node.others, resource.name, &NamedAmount::name))
       return lacks(absl::StrCat("the resource \"", resource.name, "\""), 0);
   }
   const auto& models = vm.devices.models;
   size_t gpus = 0;
   for (const DeviceSpec& device : node.devices) {
-    if (models.empty() || std::ranges::count(models, device.model) > 0) gpus += device.count;
+    if (models.empty() || std::ranges::contains(models, device.model)) gpus += device.count;
   }
   if (vm.devices.count <= gpus) return "";
   return lacks(absl::StrCat(vm.devices.count, vm.devices.count == 1 ? " GPU" : " GPUs",

@@ -94,7 +94,7 @@ WhatIf::BatchResult WhatIf::PlaceVms(const Request& request,
                              : VmResult{.code = static_cast<OutcomeCode>(refusal->code()),
                                         .misfit = static_cast<Misfit>(refusal->reason())});
   });
-  if (std::ranges::count(result.vms, OutcomeCode::kPluginFailed, &VmResult::code) > 0)
+  if (std::ranges::contains(result.vms, OutcomeCode::kPluginFailed, &VmResult::code))
     result.plugin_error = ran.message;
   return result;
 }

@@ -84,7 +84,7 @@ bool IsSameHost(const HostIdentity& one, const HostIdentity& other) {
 }
 
 bool IsKnownClone(const stored::NodeRecord& node, uint64_t boot_id) {
-  return std::ranges::count(node.clone_boot_ids(), boot_id) > 0;
+  return std::ranges::contains(node.clone_boot_ids(), boot_id);
 }
 
 bool HasRefusedClone(const stored::NodeRecord& node) {

@@ -83,7 +83,7 @@ class EventLog {
     const std::lock_guard lock(mutex_);
     return events_;
   }
-  bool Has(const std::string& event) { return std::ranges::count(Get(), event) > 0; }
+  bool Has(const std::string& event) { return std::ranges::contains(Get(), event); }
 
  private:
   std::mutex mutex_;

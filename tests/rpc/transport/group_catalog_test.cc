@@ -135,7 +135,7 @@ TEST_F(GroupCatalogTest, OfAllDisksWithDataOnlyTheLatestStarts) {
     disk = 10 + random() % 5;
     std::filesystem::create_directory(Path(disk));
     std::filesystem::rename(Path(disk), Path(1));
-    const bool is_empty = std::ranges::count(filled, disk) == 0;
+    const bool is_empty = !std::ranges::contains(filled, disk);
     ASSERT_EQ(Add(1), is_empty || disk == filled.back() ? Code::kOk : Code::kDataLoss);
     if (!is_empty || random() % 2 == 0) continue;
     Readmit(1);

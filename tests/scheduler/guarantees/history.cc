@@ -21,7 +21,7 @@ void History::Log(int now, absl::string_view event) {
 }
 
 void History::Add(int now, Violation violation) {
-  if (std::ranges::count(violations, violation.Key(), &Violation::Key) > 0) return;
+  if (std::ranges::contains(violations, violation.Key(), &Violation::Key)) return;
   Log(now, absl::StrCat("VIOLATION ", violation.Key(), ": ", violation.message));
   violation.timeline_bytes = timeline.size();
   violations.push_back(std::move(violation));

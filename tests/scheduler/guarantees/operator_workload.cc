@@ -211,7 +211,7 @@ void OperatorWorkload::StartRollout() {
 void OperatorWorkload::SkipFinishedHosts(const Prediction& prediction, RolloutTruth& rollout) {
   site_.history().coverage["finished hosts skipped"] +=
       std::erase_if(rollout.hosts, [&](const std::string& name) {
-        if (std::ranges::count(prediction.effects, name, &Prediction::Effect::source) > 0)
+        if (std::ranges::contains(prediction.effects, name, &Prediction::Effect::source))
           return false;
         CHECK_GT(truth_.hosts.at(name).command_ends_at, series_began_at_)
             << name << " is skipped, but was not maintained";

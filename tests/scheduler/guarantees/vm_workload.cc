@@ -180,8 +180,8 @@ void VmWorkload::Migrate() {
   const std::string vm = random_.Pick(truth_.intent.should_run).first;
   if (!truth_.IsRunning(vm)) return;
   if (site_.view().HasNode(kImportedNode) &&
-      std::ranges::count(site_.view().DryRun(calls::Migrate(vm)).effects, kImportedNode,
-                         &Prediction::Effect::target) > 0)
+      std::ranges::contains(site_.view().DryRun(calls::Migrate(vm)).effects, kImportedNode,
+                            &Prediction::Effect::target))
     return;  // nobody would receive the guest
   site_.LogChange("vm migrate ", vm);
   site_.Request(calls::Migrate(vm));

@@ -82,7 +82,7 @@ PlanChecker::Quantities PlanChecker::Needs(const VmSpec& vm, const Holding& hold
 bool PlanChecker::Admits(const Node& node, const Claim& claim) const {
   const VmSpec& vm = *claim.vm;
   const std::string tenant(tenants_.at(claim.tenant).name);
-  if (!node.spec.tenants.empty() && std::ranges::count(node.spec.tenants, tenant) == 0) {
+  if (!node.spec.tenants.empty() && !std::ranges::contains(node.spec.tenants, tenant)) {
     return false;
   }
   return !node.spec.cordoned && MatchesSelector(node.spec.labels, vm) &&
@@ -112,7 +112,7 @@ std::string PlanChecker::CheckArrival(const Move& move) {
   uint32_t gpus = 0;
   for (size_t i = 0; i < node.gpus.size(); ++i) {
     const auto& models = spec.devices.models;
-    if (models.empty() || std::ranges::count(models, node.gpus[i]) > 0) {
+    if (models.empty() || std::ranges::contains(models, node.gpus[i])) {
       gpus += move.to.devices >> i & 1;
     }
   }

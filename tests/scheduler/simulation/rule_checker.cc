@@ -30,7 +30,7 @@ bool MayUse(const NodeSpec& node, const std::string& tenant, const VmSpec& vm) {
   return !node.cordoned && std::ranges::all_of(vm.required, matches) &&
          std::ranges::all_of(node.taints, tolerates) &&
          (node.tenants.empty() ||
-          std::ranges::count(node.tenants, tenant.empty() ? "default" : tenant) > 0);
+          std::ranges::contains(node.tenants, tenant.empty() ? "default" : tenant));
 }
 
 // What a VM takes of one cell or GPU.
@@ -185,7 +185,7 @@ bool RuleChecker::Obeys(const ModelVm& vm, const std::string& group, const Group
   for (const ModelVms* vms : {&vms_, &adopted}) {
     for (const auto& [id, other] : *vms) {
       const auto domain = DomainOf(nodes_.at(other.placement.node), rule);
-      if (&other == &vm || !domain || std::ranges::count(other.needs.groups, group) == 0) continue;
+      if (&other == &vm || !domain || !std::ranges::contains(other.needs.groups, group)) continue;
       if (others.contains(*domain)) ++others[*domain];
       ++total;
     }

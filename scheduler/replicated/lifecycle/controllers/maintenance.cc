@@ -151,7 +151,7 @@ class Rollout {
   Blocker Dequeue(Progress& node) {
     const bool must_wait =
         node.has_yielded() &&
-        std::ranges::count(state_.nodes(), Progress::DRAINING, &Progress::phase) > 0;
+        std::ranges::contains(state_.nodes(), Progress::DRAINING, &Progress::phase);
     if (state_.is_paused() || must_wait) return Blocked(node, kAwaitsTurn);
     const NodeId id{node.id()};
     node.set_was_cordoned(IsCordonedByOperator(id));

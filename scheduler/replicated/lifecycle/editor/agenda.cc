@@ -94,7 +94,7 @@ void Agenda::Run(const Task& task, absl::FunctionRef<bool()> work) {
     shapes.clear();
   }
   for (const Topic topic : before.offers) {
-    if (std::ranges::find(waits.topics, topic) == waits.topics.end()) Offer(topic);
+    if (!std::ranges::contains(waits.topics, topic)) Offer(topic);
   }
   for (const Shape& shape : shapes) {
     ShapeEntry& entry = shapes_[shape.topic];

@@ -180,7 +180,7 @@ DiskReach FindDiskReach(const LifecycleTable& table, const Fleet& fleet, NodeId 
   const std::string own = DefaultPoolNameOf(fleet, node);
   const bool has_same_default =
       host != kNoNode ? own == DefaultPoolNameOf(fleet, host)
-                      : own.empty() || std::ranges::count(disks.other_pools(), own) > 0;
+                      : own.empty() || std::ranges::contains(disks.other_pools(), own);
   // Only a VM that could move suggests that its disks are shared.
   const bool may_share = has_same_default && disks.pool().empty() && !disks.pinned();
   if (may_share && (!own.empty() || disks.report().has_local())) return DiskReach::kKnown;

@@ -82,7 +82,7 @@ Finding FindGuest(const LifecycleTable& table, uint64_t id) {
       ListOtherHosts(table, table.index().nodes_by_stopped_guest, id);
   std::vector<NodeId> running = ListOtherHosts(table, table.index().nodes_by_unknown_vm, id);
   // That index also has the stopped guests whose disks were changed.
-  std::erase_if(running, [&](NodeId node) { return std::ranges::count(stopped, node) > 0; });
+  std::erase_if(running, [&](NodeId node) { return std::ranges::contains(stopped, node); });
   if (IsFoundRunning(table, vm)) running.push_back(own);
   if (running.size() > 1) return {Finding::kSeveralCopies, running[0]};
   if (!running.empty())

@@ -115,9 +115,8 @@ void VmBatch::DisplaceHolds(VmToPlace& vm) {
   if (PlanPlacement(engine, trial, vm).verdict != Decision::Verdict::kNoFit) return;
   const Claim claim = resolver_.requests().Without(kHeldRoomRule, vm.claim).value();
   // The held VMs count against the failover reserve wherever they go.
-  if (const Query query(engine, vm.claim);
-      std::ranges::count(query.constraints().hard(), Misfit::kFailoverReserve,
-                         &Constraints::Hard::reason) > 0)
+  if (const Query query(engine, vm.claim); std::ranges::contains(
+          query.constraints().hard(), Misfit::kFailoverReserve, &Constraints::Hard::reason))
     return;
   const Decision decision = PlanPlacement(engine, trial, {.claim = claim, .node = vm.node});
   if (decision.is_placed() && CanDisplaceHolds(editor_))

@@ -49,7 +49,7 @@ ReservationLoan::ReservationLoan(Editor& editor, absl::string_view tenant) : edi
 bool ReservationLoan::Matches(size_t slot, const VmSpec& vm) const {
   const VmSpec& shape = shapes_[slots_[slot].shape];
   const auto is_required = [&](const LabelExpression& each) {
-    return std::ranges::find(vm.required, each) != vm.required.end();
+    return std::ranges::contains(vm.required, each);
   };
   return mark(slot) != kUsed && vm.resources == shape.resources && vm.others == shape.others &&
          vm.pools == shape.pools && vm.storage_pool == shape.storage_pool &&

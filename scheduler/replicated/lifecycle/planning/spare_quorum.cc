@@ -98,7 +98,7 @@ std::string CheckOtherReplicaHosts(const Fleet& fleet, const LifecycleTable& tab
 HostWait CheckQuorumToHandOver(const Replicas& replicas, absl::string_view id) {
   const std::string unhealthy = "it hosts a replica, and the cluster is not healthy: ";
   if (replicas.empty()) return {.reason = unhealthy + kUnknownHealth, .is_passing = true};
-  if (std::ranges::count(replicas, id, &ReplicaHealth::id) == 0) return {DescribeWrongLabel(id)};
+  if (!std::ranges::contains(replicas, id, &ReplicaHealth::id)) return {DescribeWrongLabel(id)};
   for (const ReplicaHealth& each : replicas) {
     const std::string problem = FindReplicaProblem(replicas, each.id);
     if (!problem.empty()) return {.reason = unhealthy + problem, .is_passing = true};

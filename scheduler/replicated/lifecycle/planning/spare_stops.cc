@@ -74,8 +74,8 @@ std::optional<Blocker> FindPassingShortage(const Editor& editor, uint64_t drain,
     }
   }
   // This also holds for an operator's drain of a node whose turn it is.
-  const bool is_step = std::ranges::count(rollout.maintenance().nodes(), drain,
-                                          &stored::Maintenance::Node::drain) > 0;
+  const bool is_step = std::ranges::contains(rollout.maintenance().nodes(), drain,
+                                             &stored::Maintenance::Node::drain);
   std::map<NodeId, Blocker> absent;
   for (const stored::Maintenance::Node& node : rollout.maintenance().nodes()) {
     if (node.drain() == drain && rollout.series() == 0) return std::nullopt;

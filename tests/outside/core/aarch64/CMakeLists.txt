@@ -1,5 +1,5 @@
 # For aarch64_test.sh: the example, which fetches Blixard, and the tests of code that depends on the architecture.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(aarch64 LANGUAGES CXX)
 get_filename_component(root ../../../.. ABSOLUTE)
 
