@@ -1,8 +1,11 @@
 #include "memory_optimization/tracker/allocation_stack.h"
 
 #include <link.h>
+#include <pthread.h>
+#include <sched.h>
 #include <unwind.h>
 
+#include <atomic>
 #include <cstring>
 
 #include "memory_optimization/tracker/allocation_threads.h"
@@ -57,13 +60,34 @@ bool IsInLibgcc([[maybe_unused]] uintptr_t address) {
 #endif
 }
 
+// A libgcc that was built for an older glibc unwinds under a lock of the loader, which would stay
+// locked in a child. So a fork waits for the unwinders, and no new one starts meanwhile.
+std::atomic<int> unwinders = 0;
+std::atomic<int> pending_forks = 0;
+
+void AwaitUnwinders() {
+  ++pending_forks;
+  while (unwinders > (this_thread.unwinding ? 1 : 0)) sched_yield();
+}
+
+void ResumeUnwindingInChild() {
+  unwinders = this_thread.unwinding ? 1 : 0;
+  pending_forks = 0;
+}
+
+[[gnu::constructor(101)]] void WatchForks() {
+  pthread_atfork(AwaitUnwinders, [] { --pending_forks; }, ResumeUnwindingInChild);
+}
+
 [[gnu::noinline]] int Unwind(Slot first, uintptr_t* addresses, int capacity, UnwindCache* cache) {
   addresses[0] = *first;
   if (this_thread.unwinding || IsInLibgcc(*first)) return 1;
   Unwinding unwinding = {
       .first = first, .addresses = addresses, .capacity = capacity, .cache = cache};
   this_thread.unwinding = true;
-  _Unwind_Backtrace(TakeFrame, &unwinding);
+  ++unwinders;
+  if (pending_forks == 0) _Unwind_Backtrace(TakeFrame, &unwinding);
+  --unwinders;
   this_thread.unwinding = false;
   unwinding.Link(nullptr);
   return unwinding.depth == 0 ? 1 : unwinding.depth;
