@@ -53,7 +53,7 @@ compiler_allocator_settings() {
 # list of all system headers an input of every compilation, and installing any library rebuilds everything. Only the
 # layering check needs that list.
 write_clang_wrapper() {
-  local draft=$build_cache/cc.$$ clang
+  local draft=$build_cache/cc.$$ clang wrapper
   # Run through the link /bin, clang would report headers under paths that Bazel rejects.
   clang=$(realpath -q "$(command -v clang-22)") || clang='clang-22'
   mkdir -p "$build_cache"
@@ -66,8 +66,9 @@ while [ $# -gt 1 ] && [ "$1" != -MF ]; do shift; done
 [ $# -le 1 ] || exec sed -i 's|/proc/self/cwd/||g' "$2"
 SCRIPT
   chmod +x "$draft"
-  mv "$draft" "$build_cache/cc"
-  echo "$build_cache/cc"
+  wrapper=$build_cache/cc-$(md5sum <"$draft" | cut -d' ' -f1) # other checkouts may use another clang
+  mv "$draft" "$wrapper"
+  echo "$wrapper"
 }
 
 # write_build_cache_settings [LINE...]   prints the path of a bazelrc with the cache, the search paths and the LINEs.
