@@ -69,7 +69,8 @@ function(blixard_library name)
     EXCLUDE_FROM_ALL $<NOT:$<BOOL:${PROJECT_IS_TOP_LEVEL}>> UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
   target_compile_features(${target} PUBLIC cxx_std_23)
   target_compile_definitions(${target} PUBLIC
-    BLIXARD_CHECKED_POOLS=$<BOOL:${BLIXARD_CHECKED_POOLS}> BLIXARD_DYNAMIC_TLS GLOG_USE_GLOG_EXPORT)
+    BLIXARD_CHECKED_POOLS=$<BOOL:${BLIXARD_CHECKED_POOLS}> BLIXARD_DYNAMIC_TLS GLOG_USE_GLOG_EXPORT
+    _GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1) # see .bazelrc
   # Without contraction, scores and plans do not depend on the machine. The parent's warnings are not for our files.
   target_compile_options(${target} PRIVATE -ffp-contract=off -fexceptions -w -Wno-psabi ${arg_OPTIONS})
   target_include_directories(${target} SYSTEM PUBLIC ${PROJECT_SOURCE_DIR})

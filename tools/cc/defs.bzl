@@ -16,7 +16,7 @@ _WITH_CLANG = "//tools/cc:headers_are_precompiled"
 _WITH_GCC = "//tools/cc:headers_are_precompiled_by_gcc"
 
 # What .bazelrc sets in this workspace. Another workspace need not set it for our sources.
-_LANGUAGE = ["-std=c++23", "-Wno-cpp"]
+_LANGUAGE = ["-std=c++23", "-Wno-cpp", "-D_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1"]
 
 # g++ ignores a precompiled header that was made with other macros, and by default does so silently.
 GCC_HEADER_OPTIONS = ["-DGLOG_USE_GLOG_EXPORT", "-Winvalid-pch", "-ffp-contract=off"]
