@@ -4,7 +4,7 @@
 # Installs missing packages on Debian 12 and 13, unless told to refuse. On other systems it only checks. "programs" is
 # the subset that blixardd and blixardctl need, "agent" adds what blixard-agent needs, and "vms" also libvirtd and QEMU.
 # "clang" adds only the tests' compiler and linker to "programs", and "outside" adds RocksDB to "all".
-# Writes to standard error; exits with 2 if something is still missing. It never installs GCC, since Debian's is too old.
+# Writes to standard error; exits with 2 if something is still missing. Debian has no GCC 16, so that is only checked.
 # shellcheck source=tools/search_paths.sh
 . "$(dirname "${BASH_SOURCE[0]}")/search_paths.sh"
 
