@@ -41,5 +41,5 @@ install -m 0755 -t "$documents/examples/cluster_daemon" "$root/examples/cluster_
   grep -v -e "^$root/" -e "^$built/" <<<"$included"
   sed -n 's/^Libs://p' "$libraries"/pkgconfig/*.pc | grep -o -- ' -l[^ ]*' | sort -u |
     sed 's/ -l\(.*\)/-print-file-name=lib\1.so\n-print-file-name=lib\1.a/' | xargs -n 1 g++
-} | grep '^/' | xargs realpath --no-symlinks | grep -E '^(/usr)?/(include|lib)/' | sort -u | xargs dpkg-query --search |
-  cut -d: -f1 | sort -u | paste -sd,
+} | grep '^/' | xargs realpath --no-symlinks | sed 's|^/lib/|/usr/lib/|' | grep -E '^/usr/(include|lib)/' | sort -u |
+  xargs dpkg-query --search | cut -d: -f1 | sort -u | paste -sd,
