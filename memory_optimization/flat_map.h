@@ -3,6 +3,7 @@
 #define BLIXARD_MEMORY_OPTIMIZATION_FLAT_MAP_H_
 
 #include <cstddef>
+#include <cstdint>  // Debian's Abseil needs it first
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
