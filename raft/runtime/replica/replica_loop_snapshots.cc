@@ -158,9 +158,9 @@ void ReplicaLoop::OnDelivered(const SnapshotEvent& event) {
 // It may be gone from the store again, or was never written, because of later ones that a leader
 // brought.
 void ReplicaLoop::OnWritten(const SnapshotEvent& event) {
-  if (event.meta.last.index <= node_->snapshot().last.index) return;  // a leader's was installed
-  CompactLog();
-  if (node_->snapshot().last == event.meta.last) ++snapshot_counters_.taken;
+  // A tick may have adopted it already, or a leader's was installed.
+  if (event.meta.last.index > node_->snapshot().last.index) CompactLog();
+  if (event.is_new && node_->snapshot().last == event.meta.last) ++snapshot_counters_.taken;
 }
 
 void ReplicaLoop::OnNotWritten(const SnapshotEvent& event) {

@@ -133,6 +133,7 @@ SnapshotEvent SnapshotSaver::Execute(SnapshotTask& task) {
   }
   if (event.status.ok()) event.status = Save(task, event);
   if (!event.status.ok()) event.kind = SnapshotEvent::Kind::kNotWritten;
+  event.is_new = event.status.ok();
   return event;
 }
 

@@ -72,6 +72,7 @@ struct SnapshotEvent {
   std::shared_ptr<const SnapshotWriter> copy = {};
   uint64_t needed_bytes = 0;  // kCopied: above 0 if it has failed for lack of this much free space
   bool view_failed = false;   // the error is the state machine's, and not the disk's
+  bool is_new = false;        // kWritten: the store lacked it
   bool is_copy_unreadable = false;  // kDelivered
   bool is_refused = false;          // kDelivered: by the peer, which was to get `message`
 };

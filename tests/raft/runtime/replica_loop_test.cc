@@ -356,6 +356,23 @@ TEST_F(ReplicaLoopTest, FullDiskOfTheSnapshotsPutsThemOff) {
   EXPECT_EQ(loop_->Status().counters.snapshots.taken, 1u);
 }
 
+TEST_F(ReplicaLoopTest, SnapshotIsCountedAlthoughATickFindsItBeforeItsEvent) {
+  ProposeMany(10);
+  SaveSnapshots();
+  ASSERT_TRUE(loop_->Round(batch_, config_.election_ticks).ok());
+  EXPECT_EQ(loop_->Status().counters.snapshots.taken, 1U);
+}
+
+TEST_F(ReplicaLoopTest, SnapshotThatExistsIsNotCountedAgain) {
+  for (int i = 0; i < 2; ++i) {
+    Ask(ReplicaRequest::Kind::kTakeSnapshot);
+    Settle();
+    SaveSnapshots();
+    Settle();
+    EXPECT_EQ(loop_->Status().counters.snapshots.taken, 1U);
+  }
+}
+
 // A burst that ends while a snapshot is written must not leave its log to the next burst.
 TEST_F(ReplicaLoopTest, OneThatFellDueWhileAnotherWasWrittenIsTakenAtItsEnd) {
   ProposeMany(10);
