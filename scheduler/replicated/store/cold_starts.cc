@@ -11,6 +11,9 @@ namespace {
 
 // The IDs must skip past the evidence, or it would count again.
 constexpr uint64_t kMaxLostId = kMaxSkippedId / 2;
+// The default lease. Agents reconnect within seconds whatever the lease is, so with a longer one, a
+// dead host would only keep new VMs down for longer.
+constexpr uint32_t kMaxAgentWaitSeconds = 40;
 
 bool IsOwnId(const LifecycleTable& table, absl::string_view owner_id) {
   return !owner_id.empty() && owner_id == table.cluster().owner().id();
@@ -30,7 +33,8 @@ stored::ColdStart MarkColdStart(const LifecycleTable& table, VmId next_vm,
   start.set_previous_index(times.previous_index.value);
   start.set_last_id(table.cluster().last_id());
   start.set_first_vm(FirstUnsentVm(table, next_vm));
-  start.set_until(times.now.value + table.settings().lease_seconds());
+  start.set_until(times.now.value +
+                  std::min(table.settings().lease_seconds(), kMaxAgentWaitSeconds));
   return start;
 }
 

@@ -36,7 +36,7 @@ bool OwesColdStartReport(const LifecycleTable& table, const stored::NodeRecord& 
 // Takes a complete report, which must have been checked for evidence.
 void NoteColdStartReport(const LifecycleTable& table, const stored::LifecycleRequest& command,
                          stored::NodeRecord& node);
-// Whether the cluster still waits, although all agents have reported or a lease has passed.
+// Whether the cluster still waits, although all agents have reported or its time is over.
 // O(nodes) while it waits.
 bool IsAgentWaitOver(const LifecycleTable& table, raft::LogTime now);
 

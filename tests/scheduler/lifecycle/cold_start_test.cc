@@ -78,6 +78,17 @@ TEST_F(ColdStartTest, NewVmWaitsOneLeaseForAnAgentThatDoesNotReport) {
   ExpectRunsOnlyOn("new", "a");
 }
 
+TEST_F(ColdStartTest, LongLeaseDoesNotExtendTheWait) {
+  Do(calls::Configure([](stored::Settings& all) { all.set_lease_seconds(86'400); }));
+  hosts["b"].PowerOff();
+  StartCold(Snapshot());
+  Do(calls::Submit("new", {.node = "a", .template_name = "t"}));
+  Wait(kLease - 2);
+  EXPECT_THAT(hosts.HostsOf("new"), IsEmpty());
+  Wait(6);
+  ExpectRunsOnlyOn("new", "a");
+}
+
 TEST_F(ColdStartTest, PositionRevealsALostStopEvenAfterNewWrites) {
   StartCold(Snapshot());
   const std::string copy = Snapshot();
