@@ -1,6 +1,8 @@
 #include "raft/storage/wal.h"
 
 #include <glog/logging.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -102,9 +104,14 @@ absl::Status Wal::SetCapacity(uint64_t bytes) {
   history_.Reserve(bytes);
   if (std::exchange(capacity_, bytes) == bytes) return absl::OkStatus();
   buffer_.reset(static_cast<char*>(std::aligned_alloc(kDirectBytes, bytes)));
-  if (buffer_ != nullptr) return absl::OkStatus();
-  return absl::InternalError(
-      absl::StrCat("log in ", options_.directory, ": cannot allocate ", bytes, " bytes of memory"));
+  if (buffer_ == nullptr) {
+    return absl::InternalError(absl::StrCat("log in ", options_.directory, ": cannot allocate ",
+                                            bytes, " bytes of memory"));
+  }
+  // An idle log touches one page. The allocator may return pages that recovery has made resident.
+  // madvise would round the length up, and refuses an address within a page.
+  madvise(buffer_.get(), bytes - (bytes % static_cast<uint64_t>(getpagesize())), MADV_DONTNEED);
+  return absl::OkStatus();
 }
 
 absl::Status Wal::Start(WalRecovery& recovery, const std::vector<std::string>& names) {
