@@ -11,10 +11,12 @@
 #include <functional>
 #include <future>
 #include <iomanip>
+#include <system_error>
 #include <thread>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "agent/reconcile/ownership.h"
 
@@ -23,10 +25,13 @@ namespace {
 
 constexpr int kOwnerIdDigits = 16;
 
-std::string ReadMark(const std::string& path) {
+absl::StatusOr<std::string> ReadMark(const std::string& path) {
   std::string mark;
-  std::ifstream(path) >> std::setw(kOwnerIdDigits + 1) >> mark;
-  return mark;
+  errno = 0;
+  if (std::ifstream(path) >> std::setw(kOwnerIdDigits + 1) >> mark) return mark;
+  const std::string cause = errno == 0 ? "it is empty" : std::generic_category().message(errno);
+  return absl::UnavailableError(
+      absl::StrCat("cannot read ", path, ": ", cause, ", so the owner of the disks is unknown"));
 }
 
 bool IsOwnerId(const std::string& mark) {
@@ -51,13 +56,10 @@ absl::Status CheckDiskMark(const Assignment& assignment, const std::string& file
   struct stat found = {};
   if (lstat(path.c_str(), &found) != 0 && (errno == ENOENT || errno == ENOTDIR || errno == EACCES))
     return absl::OkStatus();
-  const std::string mark = ReadMark(path);
-  if (mark.empty()) {
-    return absl::UnavailableError(
-        absl::StrCat(path, " is empty or unreadable, so the owner of ", file, " is unknown"));
-  }
+  const absl::StatusOr<std::string> mark = ReadMark(path);
+  if (!mark.ok()) return mark.status();
   // An operator's older programs may have another use for this name.
-  return IsOwnerId(mark) ? CheckOwner(file, assignment, mark) : absl::OkStatus();
+  return IsOwnerId(*mark) ? CheckOwner(file, assignment, *mark) : absl::OkStatus();
 }
 
 // It is not ID.owner, which would make the shipped programs take an unmarked disk for the VM's.
@@ -104,10 +106,11 @@ absl::Status WriteAndCheckClaim(const Assignment& assignment, const std::string&
     }
     if (absl::Status written = WriteClaim(assignment, directory); !written.ok()) return written;
   }
-  const std::string mark = ReadMark(path);
-  if (IsOwnerId(mark)) return CheckOwner("the disk with the mark " + path, assignment, mark);
+  const absl::StatusOr<std::string> mark = ReadMark(path);
+  if (!mark.ok()) return mark.status();
+  if (IsOwnerId(*mark)) return CheckOwner("the disk with the mark " + path, assignment, *mark);
   return absl::UnavailableError(
-      absl::StrCat(path, " is invalid or unreadable, so the owner of the disks is unknown"));
+      absl::StrCat(path, " is invalid, so the owner of the disks is unknown"));
 }
 
 // A call on a hung mount cannot be interrupted, and must not keep the VM from failing over. So

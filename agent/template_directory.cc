@@ -114,6 +114,7 @@ std::vector<TemplateStatus> TemplateDirectory::List() {
   const std::lock_guard lock(mutex_);
   std::map<std::string, Checked> earlier = std::exchange(checked_, {});
   std::set<std::string> directories;
+  std::map<std::string, std::set<std::string>> by_template;
   std::error_code error;
   for (std::filesystem::directory_iterator file(options_.path, error), end; !error && file != end;
        file.increment(error)) {
@@ -130,12 +131,27 @@ std::vector<TemplateStatus> TemplateDirectory::List() {
                  .directories = ListVmDirectories(options_.path, name)};
     }
     directories.insert(checked.directories.begin(), checked.directories.end());
+    by_template[name] = checked.directories;
   }
   storage_.Watch(std::move(directories));
   std::vector<TemplateStatus> templates;
   templates.reserve(checked_.size());
   for (const auto& [name, checked] : checked_) templates.push_back(checked.status);
+  const std::lock_guard directories_lock(directories_mutex_);
+  directories_ = std::move(by_template);
   return templates;
+}
+
+StorageStatus TemplateDirectory::PollStorage() {
+  const StorageProbe::Findings findings = storage_.Poll(Clock::now());
+  StorageStatus status = {.low_space = findings.low_space};
+  const std::lock_guard lock(directories_mutex_);
+  for (const auto& [directory, fault] : findings.faults) {
+    for (const auto& [name, needed] : directories_) {
+      if (needed.contains(directory)) status.faults.emplace(name, fault);
+    }
+  }
+  return status;
 }
 
 bool TemplateDirectory::HasPrepare(const Assignment& assignment) const {

@@ -41,7 +41,7 @@ class TemplateDirectory final : public Templates {
   absl::Status CheckDisks(const Assignment& assignment) override;
   std::string DescribeLeftovers(const Assignment& assignment) override;
   // Covers the templates of the latest List.
-  StorageStatus PollStorage() override { return storage_.Poll(Clock::now()); }
+  StorageStatus PollStorage() override;
 
  private:
   // Of each program at once, so that one that hangs delays no other. The timeout starts with the
@@ -70,6 +70,9 @@ class TemplateDirectory final : public Templates {
   std::multiset<std::string> running_;  // the names of programs
   std::mutex mutex_;
   std::map<std::string, Checked> checked_;  // by name
+  // Apart from mutex_, which List holds while it reads files that may hang.
+  std::mutex directories_mutex_;
+  std::map<std::string, std::set<std::string>> directories_;  // those of checked_
   StorageProbe storage_;
 };
 

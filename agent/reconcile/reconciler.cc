@@ -6,6 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "agent/reconcile/storage_health.h"
+
 namespace blixard::agent {
 namespace {
 
@@ -162,6 +164,7 @@ void Reconciler::Scan() {
     lock.lock();
     scan_started_.reset();
     has_scanned_ = true;
+    defined_ = defined;
     host_ = {.problem = std::string(active.status().message()),
              .templates = std::move(templates),
              .features = std::move(features)};
@@ -181,6 +184,7 @@ void Reconciler::WatchStorage() {
     if (storage == storage_) continue;
     LOG_IF(WARNING, !storage.problem.empty()) << storage.problem;
     LOG_IF(WARNING, !storage.low_space.empty()) << storage.low_space;
+    for (const auto& [name, fault] : storage.faults) LOG(WARNING) << name << ": " << fault;
     storage_ = std::move(storage);
     report_ready_.notify_all();
   } while (!stopped_.wait_for(lock, options_.scan_interval, [this] { return stopping_; }));
@@ -243,11 +247,7 @@ HostStatus Reconciler::ComputeHostStatus() const {
   HostStatus host = host_;
   if (scan_started_ && Clock::now() - *scan_started_ >= options_.scan_timeout)
     host.problem = "the hypervisor or the template directory does not respond";
-  // The storage comes first, as the likely cause of the other problem.
-  if (!storage_.problem.empty())
-    host.problem = storage_.problem + (host.problem.empty() ? "" : "; " + host.problem);
-  host.low_space = storage_.low_space;
-  return host;
+  return AddStorageHealth(std::move(host), storage_, defined_);
 }
 
 HostStatus Reconciler::AwaitHostStatus(Clock::duration timeout) {

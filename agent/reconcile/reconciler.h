@@ -107,6 +107,7 @@ class Reconciler {
   std::optional<std::set<VmId>> inherited_;
   HostStatus host_;
   StorageStatus storage_;
+  std::vector<DefinedGuest> defined_;  // at the last scan
   std::optional<HostStatus> acknowledged_host_;
   std::optional<Clock::time_point> scan_started_;  // of the one in progress
   bool has_scanned_ = false;

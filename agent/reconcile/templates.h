@@ -3,6 +3,7 @@
 #define BLIXARD_AGENT_RECONCILE_TEMPLATES_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -40,6 +41,9 @@ struct DiskReport {
 struct StorageStatus {
   std::string problem{};    // it does not respond, which makes the node unhealthy
   std::string low_space{};  // it is almost full, which is only listed
+  // By template, why its storage is unusable. That blocks only the template, unless no other works
+  // or a running guest of Hypervisor::ListDefined uses it: then the node is unhealthy.
+  std::map<std::string, std::string> faults{};
 
   bool operator==(const StorageStatus&) const = default;
 };

@@ -104,6 +104,15 @@ TEST_F(DiskMarksTest, EmptyMarkRefusesButAnUnmarkedDiskBoots) {
   EXPECT_EQ(Start(), "running");
 }
 
+TEST_F(DiskMarksTest, UnreadableMarkRefusesWithItsError) {
+  std::filesystem::remove(mark_);
+  std::filesystem::create_symlink(mark_, mark_);
+  ExpectNoStart("1.owner: Too many levels of symbolic links");
+  std::filesystem::remove(mark_);
+  std::filesystem::create_directory(mark_);
+  ExpectNoStart("1.owner: Is a directory");
+}
+
 TEST_F(DiskMarksTest, NetworkDiskBelongsToTheFirstClusterUntilItsRelease) {
   UseNetworkDisk(root_);
   Assignment theirs = order_;
