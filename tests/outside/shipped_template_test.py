@@ -140,7 +140,9 @@ class Scenarios:
         vm.delete()
 
     def snapshots(self) -> None:
-        vm, image = Vm(self.lab, "db"), (VMS / "images/debian.qcow2").read_bytes()
+        vm = Vm(self.lab, "db")
+        [base] = VMS.glob("base/*")
+        image = base.read_bytes()
         for recipe in "blockcommit", "qemu-img commit":
             shell(f"virsh snapshot-create-as {vm.domain} nightly --disk-only --atomic")
             vm.says("cannot migrate: +it has snapshots")
@@ -153,7 +155,7 @@ class Scenarios:
             wait_for("the block to end", lambda: not re.search("snapshots|nightly", str(vm.guest())))
             vm.do("restart")
             vm.expect_no_loss()
-        expect((VMS / "images/debian.qcow2").read_bytes() == image, "the shared image has changed")
+        expect(base.read_bytes() == image, "the shared image has changed")
         await_output("node drain a --dry-run", "not on shared storage")
         vm.delete()
 
@@ -171,17 +173,25 @@ class Scenarios:
         vm.delete()
 
     def image_update(self) -> None:
-        old = Vm(self.lab, "old")
-        old.count_on()
-        shell("cd; qemu-io -c 'write -P 1 512k 4' download.qcow2")  # this version counts from 0x01010101
-        follow("debian.latest")
-        new = Vm(self.lab, "new")
-        expect(new.count_on() > 0x01010101, "a new VM must get the new image")
-        old.do("restart")
-        old.expect_no_loss()
-        expect("images/debian.qcow2" in shell(f"virsh dumpxml {old.domain}"), "an old VM must keep its image")
-        old.delete()
-        new.delete()
+        """The first VM's disk builds on the operator's file until its restart."""
+        shell(f"install tests/agent/testdata/0.7.0.prepare {TEMPLATES}/debian.prepare")
+        vms = [Vm(self.lab, "direct")]
+        vms[0].count_on()
+        follow("for kind in prepare release")
+        vms[0].do("restart")
+        for version, recipe in (1, "2770"), (2, "debian.latest"):
+            shell(f"cd; qemu-io -c 'write -P {version} 512k 4' download.qcow2")  # where its counter starts
+            follow(recipe)
+            vms.append(Vm(self.lab, f"version-{version}"))
+            expect(vms[-1].count_on() >> 24 == version, "a new VM must get the new image")
+        for version, vm in enumerate(vms):
+            vm.do("restart")
+            vm.expect_no_loss()
+            expect(vm.counts()[-1] >> 24 == version, f"{vm.name} must keep its image")
+            expect("/images/" not in shell(f"virsh dumpxml {vm.domain}"), f"{vm.name} uses the operator's file")
+            vm.delete()
+        unused = follow("--backing-chain").split()
+        expect(len(unused) == 3, f"want three unused copies, got {unused}")
 
     def moved_disk(self) -> None:
         copy_template("moved")

@@ -117,7 +117,15 @@ class Scenarios:
         (self.storage / "ballast").unlink()
 
     def migration(self) -> None:
+        """The target opens the disk's backing file again, after the image has been replaced."""
+        image = self.storage / "images/grow.qcow2"
+        execute("qemu-img", "create", "-f", "qcow2", self.storage / "download", "1M")
+        execute("install", "-m", "0444", self.storage / "download", image)
         self.lab.finish(self.lab.start("vm", "migrate", "a2", "--to=b"), "SUCCEEDED")
+        domain = ElementTree.fromstring(self.b.virsh("dumpxml", self.lab.domain("a2")))
+        [base] = [Path(source.attrib["file"]).name for source in domain.findall(".//backingStore/source")]
+        execute("qemu-img", "compare", "-U", self.storage / "base" / base, self.lab.directory / "guest.img")
+        execute("qemu-img", "convert", "-O", "qcow2", self.lab.directory / "guest.img", image)
         self.expect_guests(a1=("a", 1), a2=("b", 1), b1=("b", 1), b2=("b", 1))
         self.delete("a2")
         self.delete("b2")
@@ -148,6 +156,7 @@ class Scenarios:
     def failing(self) -> None:
         self.b.mount.kill()
         self.await_problems("b: all of its guests have paused with I/O errors")
+        self.await_problems("b: the storage of .* fails: Transport endpoint is not connected")
 
 
 def run(directory: Path) -> None:
