@@ -16,6 +16,7 @@
 #include "rpc/monitoring/restore_problems.h"
 #include "rpc/monitoring/unabsorbed_losses.h"
 #include "scheduler/model/group_name.h"
+#include "scheduler/replicated/format/short_text.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/lifecycle/planning/next_step.h"
 #include "scheduler/replicated/store/node_failures.h"
@@ -74,6 +75,14 @@ std::string DescribeExcess(const scheduler::Fleet& fleet, size_t row) {
     }
   }
   return absl::StrJoin(excess, ", ");
+}
+
+std::string DescribeUnusableTemplates(const scheduler::stored::HostRecord& host) {
+  std::vector<std::string> unusable;
+  for (const scheduler::stored::HostRecord::Template& each : host.templates()) {
+    if (!each.problem().empty()) unusable.push_back(each.name() + ": " + each.problem());
+  }
+  return scheduler::ShortenText(absl::StrJoin(unusable, "; "));
 }
 
 // A preemptor is booked on top of its victims until they have stopped.
@@ -154,6 +163,9 @@ class ProblemScan {
     // A host that is away cannot clear its report when other hosts free the storage.
     if (!table.host(node).low_space().empty() && !scheduler::IsUnavailable(record))
       list_.Add(Problem::LOW_STORAGE_SPACE, name, table.host(node).low_space());
+    if (const std::string why = DescribeUnusableTemplates(table.host(node));
+        !why.empty() && !scheduler::IsUnavailable(record))
+      list_.Add(Problem::UNUSABLE_TEMPLATE, name, why);
     AddOwnershipProblems(state, node, list_);
     AddRestoreProblems(state, node, list_);
   }

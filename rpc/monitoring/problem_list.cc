@@ -45,6 +45,8 @@ absl::string_view SummaryOf(Problem::Kind kind) {
       return "Nodes that stay overloaded: ";
     case Problem::LOW_STORAGE_SPACE:
       return "Nodes whose storage is almost full: ";
+    case Problem::UNUSABLE_TEMPLATE:
+      return "Nodes that cannot use a template: ";
     case Problem::OVERFULL_POOL:
       return "Overfull pools: ";
     case Problem::FAILED_VM:

@@ -62,6 +62,16 @@ class ProblemsTest(ClusterTest):
         self.assertNotEqual(join(2), 0)
         self.ctl("node get a", "host refused", "rebound")
 
+    def test_unusable_template(self):
+        def join(problem):
+            host = {"templates": [{"name": "archive", "problem": problem}, {"name": "web"}]}
+            self.call(self.addresses[0], "Nodes/JoinNode", v1.JoinNodeRequest(node="a", host=host), v1.JoinNodeResponse)
+
+        join("its storage hangs")
+        self.expect("UNUSABLE_TEMPLATE", "a: archive: its storage hangs\n")
+        join("")
+        self.expect_none()
+
     def test_changed_network_cards(self):
         def join(card):
             request = v1.JoinNodeRequest(request_id={"client_id": 8, "sequence": card}, node="a", host_id="machine",

@@ -9,7 +9,7 @@ import {
 
 const NODE_PROBLEMS = [
   'UNKNOWN_GUESTS', 'FAILED_MAINTENANCE', 'FAILED_FENCE', 'NODE_FENCING_PAUSED', 'UNABSORBED_LOSS',
-  'FENCE_AWAITS_QUORUM',
+  'FENCE_AWAITS_QUORUM', 'UNUSABLE_TEMPLATE',
 ];
 
 function subjectLink(kind, { name, tenant }) {

@@ -846,6 +846,7 @@ class Problem(_message.Message):
     UNHEARD_NODE: Problem.Kind
     UNKNOWN_GUESTS: Problem.Kind
     UNREPORTED_NODE: Problem.Kind
+    UNUSABLE_TEMPLATE: Problem.Kind
     VIOLATED_GROUP: Problem.Kind
     count: int
     kind: Problem.Kind
