@@ -53,8 +53,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is stalled: a log write, plan, apply or controller does not finish"
       - alert: BlixardVmsAtRisk
-        # By then, automatic fencing has had time to act on a silent node.
-        expr: max by (job, kind) (blixard_problems{kind=~"mass_failure|duplicated_vm|down_vm|silent_node|unheard_node"}) > 0
+        # By then, automatic fencing has had time to act on a silent node. Stalled guests make their node unhealthy.
+        expr: max by (job, kind) (blixard_problems{kind=~"mass_failure|duplicated_vm|down_vm|silent_node|unheard_node|unhealthy_node"}) > 0
         for: 5m
         labels: {severity: page}
         annotations:
@@ -120,7 +120,7 @@ groups:
         expr: >
           max by (job, kind) (
             max_over_time(blixard_problems{kind="failed_vm"}[5m])
-            or blixard_problems{kind!~"detection_paused|refused_node|mass_failure|duplicated_vm|down_vm|silent_node|unheard_node|low_storage_space"}
+            or blixard_problems{kind!~"detection_paused|refused_node|mass_failure|duplicated_vm|down_vm|silent_node|unheard_node|unhealthy_node|low_storage_space"}
           ) > 0
         for: 15m
         labels: {severity: ticket}

@@ -237,6 +237,23 @@ tests:
             exp_annotations:
               summary: "The storage of VMs is almost full, so guests may pause; see blixardctl cluster problems"
       - {eval_time: 30m, alertname: BlixardNeedsAttention, exp_alerts: []}
+  - name: storage that hangs
+    interval: 1m
+    input_series:
+      - {series: 'blixard_problems{job="vms", instance="a", kind="unhealthy_node"}', values: '0x5 3x30'}
+      - {series: 'blixard_problems{job="vms", instance="a", kind="unusable_template"}', values: '0x5 1x30'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: BlixardVmsAtRisk, exp_alerts: []}
+      - eval_time: 12m
+        alertname: BlixardVmsAtRisk
+        exp_alerts:
+          - exp_labels: {severity: page, job: vms, kind: unhealthy_node}
+            exp_annotations: {summary: "unhealthy_node: 3; see blixardctl cluster problems"}
+      - eval_time: 30m
+        alertname: BlixardNeedsAttention
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: vms, kind: unusable_template}
+            exp_annotations: {summary: "unusable_template: 1; see blixardctl cluster problems"}
   - name: problems of nodes and VMs
     interval: 1m
     input_series:
