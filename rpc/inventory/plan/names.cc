@@ -3,7 +3,9 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <boost/locale/utf.hpp>
 #include <cstddef>
+#include <cstdint>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -21,7 +23,7 @@ constexpr absl::string_view kBaseLetters =
     "lLlNnNnNnnNnOoOoOoOoRrRrRrSsSsSsSsTtTtTtUuUuUuUuUuUuWwYyYZzZzZzs";
 static_assert(kBaseLetters.size() == 0x180 - 0xC0);
 
-bool IsContinuation(char byte) { return (byte & 0xC0) == 0x80; }
+using Utf8 = boost::locale::utf::utf_traits<char>;
 
 // A fixed table, because iconv's transliteration depends on the locale and names must be stable.
 std::string RemoveAccents(absl::string_view source) {
@@ -35,16 +37,14 @@ std::string RemoveAccents(absl::string_view source) {
                                                         {"—", "-"},
                                                         {"’", "'"}});
   std::string result;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const bool is_pair = (text[i] & 0xE0) == 0xC0 && IsContinuation(text[i + 1]);
-    const int code = is_pair ? (text[i] & 0x1F) << 6 | (text[i + 1] & 0x3F) : 0;
+  for (auto at = text.begin(); at != text.end();) {
+    const auto start = at;
+    const uint32_t code = Utf8::decode(at, text.end());
+    const bool is_combining_accent = code >= 0x300 && code < 0x370;
     if (code >= 0xC0 && code < 0x180) {
       result += kBaseLetters[code - 0xC0];
-      ++i;
-    } else if (code >= 0x300 && code < 0x370) {  // combining accents
-      ++i;
-    } else {
-      result += text[i];
+    } else if (!is_combining_accent) {
+      result.append(start, at);
     }
   }
   return result;
@@ -88,7 +88,7 @@ std::string DeriveKey(absl::string_view source) {
 
 std::string LabelValue(absl::string_view text) {
   size_t size = std::min(text.size(), scheduler::kMaxLabelValueBytes);
-  while (size > 0 && size < text.size() && IsContinuation(text[size])) --size;
+  while (size > 0 && size < text.size() && Utf8::is_trail(text[size])) --size;
   return std::string(text.substr(0, size));
 }
 
