@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <sstream>
 #include <system_error>
@@ -14,13 +13,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "rpc/net/watched_file.h"
 
 namespace blixard::rpc {
 namespace {
-
-constexpr absl::string_view kUtf8Mark = "\xEF\xBB\xBF";  // some editors begin a file with it
 
 // "name = value" on one line, whatever number of lines it took.
 struct Statement {
@@ -57,16 +56,12 @@ bool IsOpenList(absl::string_view text) {
 }
 
 absl::StatusOr<std::vector<Statement>> ReadStatements(const std::string& path) {
-  std::error_code error;
-  if (std::filesystem::is_directory(path, error)) {
-    return absl::InvalidArgumentError(absl::StrCat(path, ": is a directory, not a config file"));
-  }
-  std::ifstream file(path);
-  if (!file) return absl::InvalidArgumentError(absl::StrCat(path, ": cannot read the config file"));
+  const absl::StatusOr<std::string> file = ReadSmallFile(path);
+  if (!file.ok()) return file.status();
   std::vector<Statement> statements;
-  std::string line;
-  for (size_t number = 1; std::getline(file, line); ++number) {
-    if (number == 1 && absl::StartsWith(line, kUtf8Mark)) line.erase(0, kUtf8Mark.size());
+  size_t number = 0;
+  for (const absl::string_view line : absl::StrSplit(*file, '\n')) {
+    ++number;
     if (HasRemarkInQuotes(line)) {
       return absl::InvalidArgumentError(
           absl::StrCat(path, ":", number, ": # is not allowed inside quotes: ", line));

@@ -15,7 +15,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "rpc/net/certificates.h"
 #include "rpc/net/channel_verifier.h"
 #include "rpc/net/trust_store.h"
@@ -39,8 +38,7 @@ std::shared_ptr<FileWatcherCertificateProvider> Watch(const TlsFiles& files) {
 // As of RFC 6750, section 2.1, without what editors add at the end. No error shows it.
 absl::StatusOr<std::string> ParseToken(absl::string_view text) {
   constexpr size_t kLongest = 4096;  // gRPC takes 8 KiB of headers
-  const absl::string_view token = absl::StripTrailingAsciiWhitespace(
-      absl::StripPrefix(text, "\xEF\xBB\xBF"));  // a byte order mark
+  const absl::string_view token = absl::StripTrailingAsciiWhitespace(text);
   const bool has_others = std::any_of(token.begin(), token.end(), [](char character) {
     return !absl::ascii_isalnum(character) && !absl::StrContains("-._~+/=", character);
   });

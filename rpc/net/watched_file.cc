@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 
 namespace blixard::rpc {
 namespace {
@@ -42,8 +43,13 @@ absl::StatusOr<std::string> ReadSmallFile(const std::string& path) {
     return absl::InvalidArgumentError(
         absl::StrCat("cannot read ", path, ": ", std::generic_category().message(errno)));
   }
-  if (text.size() <= kLimit) return text;
-  return absl::InvalidArgumentError(absl::StrCat(path, " is larger than 1 MiB"));
+  if (text.size() > kLimit)
+    return absl::InvalidArgumentError(absl::StrCat(path, " is larger than 1 MiB"));
+  // Without a byte order mark, one byte of the first character is NUL.
+  const std::string start = text.substr(0, 2);
+  if (start == "\xFF\xFE" || start == "\xFE\xFF" || start.contains('\0'))
+    return absl::InvalidArgumentError(absl::StrCat(path, " is UTF-16; save it as UTF-8"));
+  return std::string(absl::StripPrefix(text, "\xEF\xBB\xBF"));
 }
 
 FileErrors FileWatch::CheckAll(const std::vector<std::string>& paths, Reload reload) {

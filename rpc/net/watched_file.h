@@ -19,7 +19,8 @@
 
 namespace blixard::rpc {
 
-// kInvalidArgument naming the file when it cannot be read or is larger than 1 MiB.
+// Returns the bytes of a config, token or PEM file, without UTF-8's byte order mark. They need not
+// be valid UTF-8. Errors: kInvalidArgument if the file is unreadable, over 1 MiB or in UTF-16.
 absl::StatusOr<std::string> ReadSmallFile(const std::string& path);
 
 // Differs once a file was written or replaced, even if its mtime was preserved. All zero for a

@@ -134,8 +134,8 @@ expect 2 "config:2: unterminated list: missing ]" check-config config
 
 expect 2 "FILE is required" check-config
 expect 2 "missing-file" check-config missing-file
-expect 2 "is a directory, not a config file" check-config /tmp
-expect 2 "is a directory, not a config file" serve --config /tmp
+expect 2 "cannot read /tmp: Is a directory" check-config /tmp
+expect 2 "cannot read /tmp: Is a directory" serve --config /tmp
 expect 2 "--data-dir is required" serve --id 1 --peer 1=127.0.0.1:1
 expect 2 "peer 1: want host:port" serve --id 1 --peer 1=127.0.0.1:70000 --data-dir d
 expect 2 "listen: want host:port" serve --id 1 --peer 1=127.0.0.1:1 --listen 127.0.0.1:70000 --data-dir d
