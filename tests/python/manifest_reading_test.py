@@ -97,11 +97,11 @@ vms:
         self.expect_error("", 1, "", "invalid JSON", str(path))
         self.assertEqual(self.errors("{name: app}"), [])
 
-    def test_implausible_memory_without_a_unit_is_questioned(self) -> None:
+    def test_implausible_memory_without_a_unit_is_refused(self) -> None:
         for form in ("nodes: [{name: a, %s}]", "vms: [{name: a, %s}]", "tenants: [{name: a, quota: {%s}}]"):
-            for memory, warns in (("16384", True), ("512", False), ("16384GiB", False)):
+            for memory, code in (("16384", 2), ("512", 0), ("16384GiB", 0)):
                 done = run("apply", "--check", "-f", "-", text=form % f"vcpu: 4, memory: {memory}")
-                self.assertEqual((done.returncode, "state the unit" in done.stderr), (0, warns), done.stderr)
+                self.assertEqual((done.returncode, "state the unit" in done.stderr), (code, code != 0), done.stderr)
 
 
 class ReadingTest(ClusterTest):

@@ -115,10 +115,10 @@ absl::StatusOr<ApplyOutcome> RunManifest(manifest::ManifestReader& files, const 
                                          const CommandContext& context) {
   manifest::ApplyOptions options = flags.options;
   options.lists_fields = context.json();
-  const inventory::Warnings warnings = manifest::CheckManifest(files, options.tenant);
+  manifest::CheckManifest(files, options.tenant);
   if (absl::Status valid = ReportManifestErrors(files, context); !valid.ok()) return valid;
   ApplyOutcome outcome;
-  inventory::AddToReport(warnings, outcome.report.summary);
+  inventory::AddToReport(files.warnings(), outcome.report.summary);
   if (flags.check) return outcome;
 
   absl::StatusOr<manifest::ApplyPlan> plan = PlanFiles(files, options, context);
@@ -139,7 +139,7 @@ absl::StatusOr<ApplyOutcome> RunManifest(manifest::ManifestReader& files, const 
   };
   const auto run = [&] {
     outcome.report = RunPhases(*plan, options, **client, replan);
-    inventory::AddToReport(warnings, outcome.report.summary);
+    inventory::AddToReport(files.warnings(), outcome.report.summary);
     return absl::OkStatus();
   };
   status = options.dry_run ? run() : WarnOfViolations(context, options.tenant, run);

@@ -28,9 +28,9 @@ namespace {
 class ManifestChecker {
  public:
   ManifestChecker(ManifestReader& reader, const std::string& tenant)
-      : reader_(reader), tenant_(tenant), warnings_(reader.warnings()) {}
+      : reader_(reader), tenant_(tenant) {}
 
-  inventory::Warnings Run() && {
+  void Run() {
     const Manifest& manifest = reader_.manifest();
     if (manifest.has_name()) CheckName(manifest, "name", manifest.name());
     if (manifest.has_settings()) CheckSettings(manifest.settings());
@@ -39,7 +39,6 @@ class ManifestChecker {
     CheckAll("group", manifest.groups());
     CheckAll("pool", manifest.pools());
     CheckAll("VM", manifest.vms());
-    return std::move(warnings_);
   }
 
  private:
@@ -74,8 +73,9 @@ class ManifestChecker {
                                               file, ":", line));
       }
       Check(object);
-      if constexpr (requires { object.memory(); }) CheckMemoryUnit(subject, object);
-      if constexpr (requires { object.quota(); }) CheckMemoryUnit(subject, object.quota());
+      if constexpr (requires { object.memory(); }) CheckMemoryUnit(object, "memory", object);
+      if constexpr (requires { object.quota(); })
+        CheckMemoryUnit(object, "quota.memory", object.quota());
     }
   }
 
@@ -108,14 +108,13 @@ class ManifestChecker {
                                   " contradicts the tenant of --tenant or the context, ", tenant_));
   }
 
-  void CheckMemoryUnit(const std::string& subject, const auto& size) {
+  void CheckMemoryUnit(const Message& object, absl::string_view key, const auto& size) {
     const std::string& memory = size.memory();
     if (!size.has_vcpu() || memory.empty() || !absl::ascii_isdigit(memory.back())) return;
     if (traces::ParseBytes(memory, traces::kGib) > traces::MaxUsualMemory(size.vcpu()))
-      warnings_.Add(
-          "read memory without a unit as GiB, which is over 128 GiB per vCPU; state the unit, "
-          "e.g. 16384MiB",
-          subject);
+      reader_.AddError(
+          object, absl::StrCat(key, ": ", memory, " is implausible as GiB; state the unit, e.g. ",
+                               memory, "MiB"));
   }
 
   void CheckSettings(const v1::ClusterSettings& settings) {
@@ -198,13 +197,12 @@ class ManifestChecker {
 
   ManifestReader& reader_;
   const std::string& tenant_;
-  inventory::Warnings warnings_;
 };
 
 }  // namespace
 
-inventory::Warnings CheckManifest(ManifestReader& reader, const std::string& tenant) {
-  return ManifestChecker(reader, tenant).Run();
+void CheckManifest(ManifestReader& reader, const std::string& tenant) {
+  ManifestChecker(reader, tenant).Run();
 }
 
 }  // namespace blixard::rpc::manifest

@@ -5,14 +5,13 @@
 #include <string>
 
 #include "rpc/cli/manifest/manifest_reader.h"
-#include "rpc/inventory/sources/warnings.h"
 
 namespace blixard::rpc::manifest {
 
-// Adds every error to `reader`, and returns all warnings about its files. If it has no error
-// afterwards, names are valid and unique, and ToApi succeeds for every object. A `tenant` that is
-// not empty is the default for VMs, and allows only its own VMs and groups.
-inventory::Warnings CheckManifest(ManifestReader& reader, const std::string& tenant);
+// Adds every error to `reader`. If it has no error afterwards, names are valid and unique, and
+// ToApi succeeds for every object. A `tenant` that is not empty is the default for VMs, and allows
+// only its own VMs and groups.
+void CheckManifest(ManifestReader& reader, const std::string& tenant);
 
 }  // namespace blixard::rpc::manifest
 
