@@ -30,7 +30,7 @@ libabsl-dev              module:absl_base            Status, strings, hash maps,
 libgoogle-glog-dev       header:glog/logging.h       LOG and CHECK
 libisal-dev              module:libisal              CRC32C
 libxxhash-dev            module:libxxhash            string hashes, state digests
-libboost-dev             header:boost/version.hpp    static_vector, Asio and Beast
+libboost-dev             header:boost/version.hpp    static_vector, Asio, Beast and UTF-8
 valgrind                 header:valgrind/memcheck.h  Memcheck annotations in pools, instruction counts
 libmimalloc-dev          header:mimalloc.h           allocator of the binaries
 libcli11-dev             header:CLI/CLI.hpp          command lines
@@ -40,6 +40,7 @@ libhwy-dev               module:libhwy               SIMD column kernels
 libzip-dev               module:libzip               .xlsx workbooks
 libyaml-dev              module:yaml-0.1             manifests
 libxml2-dev              module:libxml-2.0           XML
+libicu-dev               module:icu-uc               text encodings
 nlohmann-json3-dev       header:nlohmann/json.hpp    JSON inventories
 LIST
   [[ ${1:-all} == @(programs|clang) ]] || cat <<'LIST'

@@ -52,11 +52,10 @@ std::string JoinGroups(absl::string_view whole, absl::string_view separators) {
 }
 
 // With a blank for all that stands between thousands beside marks: blanks that do not break, narrow
-// or not, in UTF-8 and in Windows-1252, and apostrophes. With a hyphen for the minus of typography.
+// or not, and apostrophes. With a hyphen for the minus of typography.
 std::string WithPlainSigns(absl::string_view text) {
   return absl::StrReplaceAll(
-      text,
-      {{"\xC2\xA0", " "}, {"\xE2\x80\xAF", " "}, {"\xA0", " "}, {"'", " "}, {"\xE2\x88\x92", "-"}});
+      text, {{"\xC2\xA0", " "}, {"\xE2\x80\xAF", " "}, {"'", " "}, {"\xE2\x88\x92", "-"}});
 }
 
 }  // namespace

@@ -1,10 +1,12 @@
 #include "rpc/parsing/text_file.h"
 
-#include <iconv.h>
 #include <sys/stat.h>
+#include <unicode/ucnv.h>
+#include <unicode/unistr.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdint>
 #include <cstdio>
 #include <utility>
 #include <vector>
@@ -29,14 +31,40 @@ constexpr OtherKind kOtherKinds[] = {
     {"\x1F\x8B", "a compressed file: unpack it with gunzip"},
 };
 
-// The name of the UTF-16 that `bytes` are in; nullptr: another encoding. Without a mark it shows in
-// the first character, a letter or digit: one of its two bytes is 0.
-const char* FindUtf16(absl::string_view bytes) {
-  if (bytes.size() < 2) return nullptr;
-  if (absl::StartsWith(bytes, "\xFF\xFE")) return "UTF-16LE";
-  if (absl::StartsWith(bytes, "\xFE\xFF")) return "UTF-16BE";
-  if ((bytes[0] == 0) == (bytes[1] == 0)) return nullptr;
-  return bytes[1] == 0 ? "UTF-16LE" : "UTF-16BE";
+// The encoding that a byte order mark names, or else UTF-8.
+const char* EncodingOf(absl::string_view bytes) {
+  const absl::string_view start = bytes.substr(0, 8);
+  UErrorCode error = U_ZERO_ERROR;
+  const char* const name = ucnv_detectUnicodeSignature(
+      start.data(), static_cast<int32_t>(start.size()), nullptr, &error);
+  return name != nullptr ? name : "UTF-8";
+}
+
+struct Converted {
+  std::string text;  // UTF-8, up to the first invalid sequence
+  bool is_valid = false;
+};
+
+// Works in blocks, because ICU's lengths have 32 bits. glibc's iconv would be shorter, but it
+// passes sequences beyond U+10FFFF, which Protobuf refuses.
+Converted ToUtf8(absl::string_view bytes, const char* encoding) {
+  constexpr size_t kBlockBytes = 1 << 14;
+  UErrorCode error = U_ZERO_ERROR;
+  const icu::LocalUConverterPointer converter(ucnv_open(encoding, &error));
+  ucnv_setToUCallBack(converter.getAlias(), UCNV_TO_U_CALLBACK_STOP, nullptr, nullptr, nullptr,
+                      &error);
+  std::vector<UChar> units(2 * kBlockBytes);
+  std::string text;
+  text.reserve(bytes.size());
+  while (U_SUCCESS(error) && !bytes.empty()) {
+    const char* source = bytes.data();
+    bytes.remove_prefix(std::min(bytes.size(), kBlockBytes));
+    UChar* end = units.data();
+    ucnv_toUnicode(converter.getAlias(), &end, units.data() + units.size(), &source, bytes.data(),
+                   nullptr, /*flush=*/bytes.empty(), &error);
+    icu::UnicodeString(units.data(), static_cast<int32_t>(end - units.data())).toUTF8String(text);
+  }
+  return {.text = std::move(text), .is_valid = U_SUCCESS(error) != 0};
 }
 
 void EndLinesWithNewlines(std::string& text) {
@@ -70,48 +98,27 @@ absl::StatusOr<std::string> ReadBytes(const std::string& path, size_t max_bytes)
   return bytes;
 }
 
-absl::StatusOr<std::string> ToUtf8(const std::string& path, const char* encoding,
-                                   std::string bytes) {
-  const iconv_t converter = iconv_open("UTF-8", encoding);
-  if (converter == reinterpret_cast<iconv_t>(-1)) {
-    return absl::ErrnoToStatus(errno, absl::StrCat("convert ", path, " from ", encoding));
-  }
-  const absl::Cleanup close = [converter] { iconv_close(converter); };
-  std::string text(bytes.size() * 3, '\0');  // One byte becomes at most three.
-  char* from = bytes.data();
-  size_t from_left = bytes.size();
-  char* to = text.data();
-  size_t to_left = text.size();
-  if (iconv(converter, &from, &from_left, &to, &to_left) == static_cast<size_t>(-1)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(path, ": invalid ", encoding, " at byte ", bytes.size() - from_left));
-  }
-  text.resize(text.size() - to_left);
-  return text;
-}
-
 absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
   absl::StatusOr<std::string> bytes = ReadBytes(path, kMaxTextBytes);
   if (!bytes.ok()) return bytes;
-  return DecodeText(path, *std::move(bytes));
+  return DecodeText(path, *bytes);
 }
 
-absl::StatusOr<std::string> DecodeText(const std::string& path, std::string bytes) {
-  absl::StatusOr<std::string> text = std::move(bytes);
+absl::StatusOr<std::string> DecodeText(const std::string& path, absl::string_view bytes) {
   for (const OtherKind& kind : kOtherKinds) {
-    if (!absl::StartsWith(*text, kind.first_bytes)) continue;
+    if (!absl::StartsWith(bytes, kind.first_bytes)) continue;
     return absl::InvalidArgumentError(absl::StrCat(path, ": not a text file but ", kind.advice));
   }
-  if (const char* const utf16 = FindUtf16(*text)) text = ToUtf8(path, utf16, std::move(*text));
-  if (!text.ok()) return text;
-  if (absl::StartsWith(*text, "\xEF\xBB\xBF")) text->erase(0, 3);
-  EndLinesWithNewlines(*text);
-  const size_t zero = text->find('\0');
-  if (zero == std::string::npos) return text;
-  const auto line =
-      1 + std::count(text->begin(), text->begin() + static_cast<ptrdiff_t>(zero), '\n');
-  return absl::InvalidArgumentError(
-      absl::StrCat(path, ":", line, ": not a text file: found a NUL byte"));
+  const char* const encoding = EncodingOf(bytes);
+  auto [text, is_valid] = ToUtf8(bytes, encoding);
+  if (absl::StartsWith(text, "\xEF\xBB\xBF")) text.erase(0, 3);
+  EndLinesWithNewlines(text);
+  const absl::string_view good = absl::string_view(text).substr(0, text.find('\0'));
+  const bool has_nul = good.size() < text.size();
+  if (is_valid && !has_nul) return std::move(text);
+  return absl::InvalidArgumentError(absl::StrCat(
+      path, ":", 1 + std::ranges::count(good, '\n'), ": not ", encoding, " text",
+      has_nul ? " (found a NUL byte)" : "", "; save the file as UTF-8 (in Excel: CSV UTF-8)"));
 }
 
 }  // namespace blixard::rpc::traces

@@ -1,4 +1,6 @@
 """Inventories that an import could misread."""
+import tempfile
+
 from cluster import ClusterTest
 
 HOSTS = """Host,Datacenter,Cluster,in Maintenance Mode,# Cores,# Memory
@@ -115,8 +117,21 @@ class ImportTest(ClusterTest):
 
     def test_a_column_has_one_unit(self):
         self.ctl("node import -", "MiB", code=2, stdin="name,vcpu,memory\na,8,16384\nb,32,262144\n")
+        text = "name,vcpu,memory,disk\na,8,16384,102400\n"
+        flags = "--column 'memory=memory:UNIT' --column 'disk=disk:UNIT'"
+        self.ctl("node import -", flags, code=2, stdin=text)
         self.assertEqual(self.nodes(), {})
-        self.ctl("node import -", "over 128 GiB per vCPU", stdin="name,vcpu,memory\na,8,16384\n")
+        self.ctl("node import - " + flags.replace("UNIT", "MiB"), "1 created", stdin=text)
+        self.assertEqual(self.nodes()["a"].capacity.disk_gib, 100)
+
+    def test_row_in_another_encoding_changes_nothing(self) -> None:
+        with tempfile.NamedTemporaryFile(buffering=0) as file:
+            file.write("name,vcpu,memory,datacenter\na,8,16,München\n".encode())
+            self.ctl(f"node import {file.name}", "1 created")
+            before = self.nodes()
+            file.write("b,8,16,München\n".encode("cp1252"))
+            self.ctl(f"node import {file.name}", f"{file.name}:3: not UTF-8", code=2)
+        self.assertEqual(self.nodes(), before)
 
     def test_label_lists_are_split_or_refused(self):
         cells = ["note=don't move,zone=b", '{"zone":"b","ssd":"true"}', "zone=b;ssd=true", "ssd='a, b', zone='b'",
@@ -135,11 +150,6 @@ class ImportTest(ClusterTest):
         self.ctl("node import -", "commented out",
                  stdin="name,vcpu,memory\n#7,8,16\n#8b left,9,16\n#2 more are ordered,,\n#10.0.0.7,10,16\n")
         self.assertEqual(sorted(node.capacity.vcpu_milli for node in self.nodes().values()), [8000, 9000])
-
-    def test_unreadable_gpu_column_is_ignored_unless_it_was_named(self):
-        text = "name,vcpu,memory,gpus\na,8,16,2x T4\n"
-        self.ctl("node import - --column gpus=gpus", code=2, stdin=text)
-        self.ctl("node import -", 'ignored column "gpus"', "1 created", stdin=text)
 
     def test_item_without_a_node_does_not_resize_a_namesake_with_a_template(self) -> None:
         self.ctl("node register a --vcpu 16 --memory-gib 64")

@@ -64,7 +64,8 @@ absl::StatusOr<ManifestFiles> ListManifestFiles(const std::string& path) {
 absl::StatusOr<inventory::DocumentTree> ParseManifestFile(const std::string& path) {
   absl::StatusOr<inventory::File> file = inventory::LoadFile(path);
   if (!file.ok()) return file.status();
-  const absl::StatusOr<std::string> text = traces::DecodeText(file->path, std::move(file->bytes));
+  const absl::StatusOr<std::string> text =
+      traces::DecodeText(file->path, std::exchange(file->bytes, {}));
   if (!text.ok()) return text.status();
   absl::string_view start = absl::StripLeadingAsciiWhitespace(*text);
   if (!absl::ConsumePrefix(&start, "{")) return inventory::ParseYaml(*text);

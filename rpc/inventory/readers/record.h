@@ -38,6 +38,7 @@ struct Record {
   std::string defect{};  // if set, why the values cannot be trusted
   bool is_row = false;
   traces::DecimalMark mark = traces::DecimalMark::kPoint;
+  bool is_mark_assumed = false;  // inferred from a CSV file, which does not state it
 };
 
 // The record is valid during the call. An error stops the reader, which returns it.

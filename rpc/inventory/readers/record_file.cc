@@ -21,18 +21,6 @@
 namespace blixard::rpc::inventory {
 namespace {
 
-// Skips ASCII, which is nearly all of an inventory, because ValidText copies its input.
-bool IsUtf8(absl::string_view text) {
-  const auto is_ascii = [](char c) { return absl::ascii_isascii(c); };
-  while (!text.empty()) {
-    text.remove_prefix(std::find_if_not(text.begin(), text.end(), is_ascii) - text.begin());
-    const size_t run = std::find_if(text.begin(), text.end(), is_ascii) - text.begin();
-    if (ValidText(text.substr(0, run)).size() != run) return false;
-    text.remove_prefix(run);
-  }
-  return true;
-}
-
 // Blanks the Markdown fences around pasted text, keeping its line numbers.
 void RemoveFences(std::string& text) {
   if (!absl::StartsWith(absl::StripLeadingAsciiWhitespace(text), "```")) return;
@@ -95,30 +83,21 @@ absl::StatusOr<File> LoadFile(const std::string& path) {
   return File{.path = ValidText(path), .bytes = *std::move(bytes)};
 }
 
-absl::StatusOr<ReadSummary> ReadRecords(File file, const TableOptions& options,
-                                        RecordVisitor visit) {
+absl::StatusOr<std::vector<std::string>> ReadRecords(File file, const TableOptions& options,
+                                                     RecordVisitor visit) {
   size_t records = 0;
   const auto count_and_visit = [&](const Record& record) {
     if (++records <= kMaxRecords) return visit(record);
     return absl::InvalidArgumentError(
         absl::StrCat(file.path, ": more than ", kMaxRecords, " records; split the file"));
   };
-  if (absl::StartsWith(file.bytes, "PK\x03\x04")) {
-    auto others = ReadWorkbook(file.path, file.bytes, options, count_and_visit);
-    if (!others.ok()) return others.status();
-    return ReadSummary{.other_sheets = *std::move(others)};
-  }
-  absl::StatusOr<std::string> text = traces::DecodeText(file.path, std::move(file.bytes));
+  if (absl::StartsWith(file.bytes, "PK\x03\x04"))
+    return ReadWorkbook(file.path, file.bytes, options, count_and_visit);
+  absl::StatusOr<std::string> text = traces::DecodeText(file.path, std::exchange(file.bytes, {}));
   if (!text.ok()) return text.status();
-  const bool is_utf8 = IsUtf8(*text);
-  if (!is_utf8) text = traces::ToUtf8(file.path, "WINDOWS-1252", std::move(*text));
-  if (!text.ok()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(file.path, ": unknown text encoding; save the file as UTF-8"));
-  }
   absl::Status status = ReadText(file.path, *std::move(text), options, count_and_visit);
   if (!status.ok()) return status;
-  return ReadSummary{.guessed_encoding = !is_utf8};
+  return std::vector<std::string>();
 }
 
 }  // namespace blixard::rpc::inventory

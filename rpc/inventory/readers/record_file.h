@@ -20,15 +20,10 @@ struct File {
 // "-" is standard input. Errors: from errno; kInvalidArgument above kMaxFileBytes.
 absl::StatusOr<File> LoadFile(const std::string& path);
 
-struct ReadSummary {
-  bool guessed_encoding = false;  // not Unicode, so read as Windows-1252
-  std::vector<std::string> other_sheets{};
-};
-
-// Errors: the visitor's; kInvalidArgument if the file is malformed or exceeds a limit. Records may
-// have been visited by then.
-absl::StatusOr<ReadSummary> ReadRecords(File file, const TableOptions& options,
-                                        RecordVisitor visit);
+// Returns the names of a workbook's other sheets. Errors: the visitor's; kInvalidArgument if the
+// file is malformed or exceeds a limit. Records may have been visited by then.
+absl::StatusOr<std::vector<std::string>> ReadRecords(File file, const TableOptions& options,
+                                                     RecordVisitor visit);
 
 }  // namespace blixard::rpc::inventory
 

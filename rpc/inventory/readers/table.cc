@@ -43,7 +43,7 @@ Table::Table(Format format, const TableOptions& options, RecordVisitor visit)
     : format_(std::move(format)),
       options_(options),
       visit_(visit),
-      record_{.is_row = true, .mark = format_.mark} {}
+      record_{.is_row = true, .mark = format_.mark, .is_mark_assumed = !format_.is_sparse} {}
 
 absl::Status Table::Add(Row row) {
   cells_ += std::max(row.cells.size(), header_.size());

@@ -17,7 +17,7 @@ namespace blixard::rpc::inventory {
 struct Column {
   std::vector<std::string> names{};  // alternatives, best first
   double unit = 0;          // sizes only: bytes per unit, unless the value or the header states one
-  bool is_assumed = false;  // the unit, or the meaning of a state column, is only a default
+  bool is_assumed = false;  // the unit is only a default, or the state column is optional
   bool is_explicit = false;        // named by --column, so it must exist
   bool has_explicit_unit = false;  // takes precedence over the header's unit
 

@@ -23,16 +23,15 @@ namespace blixard::rpc::inventory {
 namespace {
 
 // A VM may be called "total", but it has a node.
-bool IsTotalsRow(const Record& record, const Item& item) {
+bool IsTotalsRow(const Record& record, const Preset& preset, const Item& item) {
   if (!record.is_row || !item.node.empty()) return false;
+  const Value* const name = preset.columns.name.FindIn(record.value);
+  if (name == nullptr || name->empty())
+    return std::ranges::any_of(record.value.children, traces::IsTotal, &Value::text);
   // A spreadsheet's subtotal, such as "Rack 1 Total". A hyphen does not separate, as in "total-1".
-  const std::vector<absl::string_view> words = absl::StrSplit(item.name, ' ', absl::SkipEmpty());
-  if (words.size() > 1 && (traces::IsTotal(words.front()) || traces::IsTotal(words.back()) ||
-                           SameKey(words.back(), "Ergebnis")))
-    return true;
-  const std::vector<Value>& cells = record.value.children;
-  return std::any_of(cells.begin(), cells.end(),
-                     [](const Value& cell) { return traces::IsTotal(cell.text); });
+  const std::vector<absl::string_view> words = absl::StrSplit(name->text, ' ');
+  return traces::IsTotal(name->text) || traces::IsTotal(words.front()) ||
+         traces::IsTotal(words.back()) || (words.size() > 1 && SameKey(words.back(), "Ergebnis"));
 }
 
 // Such as "#7" or "#7 left", but not "#10.0.0.7".
@@ -52,16 +51,6 @@ bool IsCommentedOut(const Record& record, const Preset& preset) {
     return !item || !item->error.empty();
   }
   return absl::StartsWith(first, "#") || absl::StartsWith(first, "//");
-}
-
-// A column has one unit, so a value that refutes the assumed one does so for all.
-void RefuseAssumedUnit(std::vector<Item>& items) {
-  const auto witness = std::ranges::find_if(items, &Item::refutes_unit);
-  if (witness == items.end()) return;
-  for (Item& item : items) {
-    if (item.has_assumed_unit)
-      item.Fail(absl::StrCat(witness->error, " (see ", witness->where, ")"));
-  }
 }
 
 bool IsUnusable(const Item& item) {
@@ -100,10 +89,12 @@ class Collector {
           record.value.FirstOf({"metadata.name", "id", "name"}).text);
       return absl::OkStatus();
     }
-    if (IsTotalsRow(record, *item)) {
+    if (IsTotalsRow(record, preset_, *item)) {
       inventory_.warnings.Add("ignored a totals row", record.where);
       return absl::OkStatus();
     }
+    if (!item->unit_error.empty())
+      return absl::InvalidArgumentError(absl::StrCat(item->where, ": ", item->unit_error));
     for (const Value& member : record.value.children) {
       if (!member.empty() && !member.key.empty() && was_read_.size() < kMaxColumns)
         was_read_[member.key] |= member.was_read;
@@ -131,7 +122,6 @@ class Collector {
       return Error(absl::StrCat("no column ", Quoted(missing_[0]->names[0]), "; the file has ",
                                 absl::StrJoin(was_read_, ", ", append_key)));
     }
-    RefuseAssumedUnit(items);
     RemoveSupersededDefinitions(items);
     const auto unusable = std::find_if(items.begin(), items.end(), IsUnusable);
     const auto has_error = [](const Item& item) { return !item.error.empty(); };
@@ -166,14 +156,12 @@ absl::StatusOr<Inventory> ReadWithPreset(File file, const Preset& preset,
       .accept_only_sheet = sheet.empty()};
   const std::string path = file.path;
   Collector collector(path, preset);
-  const absl::StatusOr<ReadSummary> summary = ReadRecords(
+  const absl::StatusOr<std::vector<std::string>> other_sheets = ReadRecords(
       std::move(file), table, [&](const Record& record) { return collector.Add(record); });
-  if (!summary.ok()) return summary.status();
+  if (!other_sheets.ok()) return other_sheets.status();
   absl::StatusOr<Inventory> inventory = collector.Finish();
   if (!inventory.ok()) return inventory;
-  if (summary->guessed_encoding) inventory->warnings.Add("not UTF-8; assumed Windows-1252", path);
-  for (const std::string& other : summary->other_sheets)
-    inventory->warnings.Add("ignored sheets", other);
+  for (const std::string& other : *other_sheets) inventory->warnings.Add("ignored sheets", other);
   return inventory;
 }
 

@@ -30,7 +30,7 @@ struct Inventory {
 std::vector<std::string> FormatNames();
 
 // Errors, all kInvalidArgument: those of ReadRecords; invalid options; a column that `options`
-// names does not exist; the file has records, but none is usable.
+// names does not exist; a size column needs a unit; the file has records, but none is usable.
 absl::StatusOr<Inventory> ReadInventory(File file, const ReadOptions& options);
 
 }  // namespace blixard::rpc::inventory

@@ -16,6 +16,7 @@ namespace blixard::rpc::inventory {
 
 enum class ItemKind { kNode, kVm };
 
+// If a record has several states, the latest in this list counts.
 enum class ItemState {
   kRunning,  // a VM that holds resources, or a node that accepts VMs
   kStopped,  // a VM that is off, or a node that is down or in maintenance
@@ -48,9 +49,7 @@ struct Item {
   std::optional<uint32_t> disk_gib{};
   std::map<std::string, uint32_t> gpus{};  // by model, which may be empty
   std::map<std::string, uint32_t> extended_resources{};
-  LabelList labels{};             // most important first
-  bool has_assumed_unit = false;  // of its memory
-  bool refutes_unit = false;      // its memory is implausible in that unit
+  LabelList labels{};  // most important first
 
   std::vector<v1::Taint> taints{};  // nodes only
 
@@ -63,7 +62,9 @@ struct Item {
 
   // Why the item is unusable. It matters only if the item's state calls for importing it.
   std::string error{};
-  // What was dropped or guessed. The report groups items by these messages.
+  // Why a size cannot be taken for GiB. A column has one unit, so this refuses the whole file.
+  std::string unit_error{};
+  // What was dropped or left at its default. The report groups items by these messages.
   std::vector<std::string> warnings{};
 
   void Fail(std::string message) {

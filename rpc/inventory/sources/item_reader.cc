@@ -28,10 +28,19 @@ bool IsAbsent(absl::string_view text) {
          SameKey(text, "none");
 }
 
+// A number without a unit of its own.
+bool IsBare(const Value& size) {
+  return !size.text.empty() && absl::ascii_isdigit(size.text.back());
+}
+
 class ColumnReader {
  public:
   ColumnReader(const Record& record, const Preset& preset, Item& item)
-      : record_(record), preset_(preset), columns_(preset.columns), item_(item) {}
+      : record_(record),
+        preset_(preset),
+        columns_(preset.columns),
+        item_(item),
+        mark_(record.mark) {}
 
   void Read() {
     item_.name = Get(columns_.name).text;
@@ -63,7 +72,7 @@ class ColumnReader {
 
   void FailNumber(const Value& value, absl::string_view want) {
     const bool is_ambiguous =
-        !traces::ParseBytes(value.text, 1, record_.mark) && traces::ParseBytes(value.text, 1);
+        !traces::ParseBytes(value.text, 1, mark_) && traces::ParseBytes(value.text, 1);
     FailValue(value, is_ambiguous ? "a number with an unambiguous decimal separator" : want, item_);
   }
 
@@ -89,95 +98,92 @@ class ColumnReader {
   std::optional<double> ReadBytes(const Column& column, const Value& value) {
     if (preset_.has_kubernetes_quantities && !column.has_explicit_unit)
       return ParseKubernetesQuantity(value.text);
-    if (value.text.empty() || !absl::ascii_isdigit(value.text.back())) {
-      return traces::ParseBytes(value.text, column.unit, record_.mark);
-    }
-    const std::optional<double> header_unit =
-        column.has_explicit_unit ? std::nullopt : SplitUnit(value.key).unit;
-    const double unit = header_unit.value_or(column.unit);
-    const std::optional<double> bytes =
-        traces::ParseBytes(value.text, unit, MarkFor(column, value, unit));
-    if (!column.is_assumed || header_unit) return bytes;
-    item_.has_assumed_unit |= &column == &columns_.memory;
-    if (&column == &columns_.memory && bytes > traces::MaxUsualMemory(item_.vcpu_milli / 1000.0)) {
-      item_.Warn(absl::StrCat(
-          "read column ", Quoted(value.key),
-          " as GiB, which is over 128 GiB per vCPU; if it is MiB, pass --column 'memory=",
-          value.key, ":MiB'"));
-    }
-    if (&column == &columns_.memory && bytes > kMaxPlausibleMemory) {
-      item_.refutes_unit = item_.error.empty();
-      item_.Fail(absl::StrCat(
-          value.key, ": ", Quoted(value.text),
-          " is implausible as GiB; state the unit, e.g. --column 'memory=", value.key, ":MiB'"));
-    }
-    if (column.is_explicit)
-      item_.Warn(absl::StrCat("column ", Quoted(value.key), " has no unit; assumed GiB"));
+    if (!IsBare(value)) return traces::ParseBytes(value.text, column.unit, record_.mark);
+    const double unit =
+        column.has_explicit_unit ? column.unit : SplitUnit(value.key).unit.value_or(column.unit);
+    if (&column == &columns_.memory) counts_below_gib_ = unit < kGib;
+    if (unit <= kMib && record_.is_row) SettleMark(column, value.text);
+    const std::optional<double> bytes = traces::ParseBytes(value.text, unit, mark_);
+    if (bytes > 0 && LacksUnit(column)) CheckGib(column, value, *bytes);
     return bytes;
   }
 
-  // Memory comes in whole MiB, so both "16.384" and "16,384" are 16384 of them. Disk sizes can have
-  // fractions, so the file's decimal mark decides if it is known.
-  DecimalMark MarkFor(const Column& column, const Value& value, double unit) {
-    const size_t at = value.text.find_first_of(".,");
-    if (unit > kMib || !record_.is_row || at == std::string::npos ||
-        traces::FindDecimalMark(value.text) != DecimalMark::kUnclear)
-      return record_.mark;
-    const auto found = static_cast<DecimalMark>(value.text[at]);
-    const DecimalMark other =
-        found == DecimalMark::kPoint ? DecimalMark::kComma : DecimalMark::kPoint;
-    if (record_.mark == other) return other;
-    const bool is_fraction = &column == &columns_.disk && record_.mark == found;
-    item_.Warn(absl::StrCat("read ", Quoted(value.text.substr(at, 1)), " in column ",
-                            Quoted(value.key),
-                            is_fraction ? " as a decimal mark" : " as a thousands separator"));
-    return is_fraction ? found : other;
+  // Memory comes in whole MiB, so both "16.384" and "16,384" are 16384 of them. A disk can have
+  // fractions, but "102.400" is an unlikely one, so it needs more than an assumed mark.
+  void SettleMark(const Column& column, absl::string_view text) {
+    const size_t at = text.find_first_of(".,");
+    if (at == absl::string_view::npos || traces::FindDecimalMark(text) != DecimalMark::kUnclear)
+      return;
+    if (&column == &columns_.memory) {
+      mark_ = text[at] == '.' ? DecimalMark::kComma : DecimalMark::kPoint;
+    } else if (record_.is_mark_assumed && text[at] == static_cast<char>(mark_)) {
+      mark_ = DecimalMark::kUnclear;
+    }
+  }
+
+  bool LacksUnit(const Column& column) const {
+    return column.is_assumed && IsBare(Get(column)) && !SplitUnit(Get(column).key).unit;
+  }
+
+  // A size without any unit is in GiB, unless its record suggests otherwise.
+  void CheckGib(const Column& column, const Value& value, double bytes) {
+    const double max_memory =
+        std::min(kMaxPlausibleMemory, traces::MaxUsualMemory(item_.vcpu_milli / 1000.0));
+    if (&column == &columns_.memory && bytes > max_memory) {
+      RequireUnits(value, "is implausible as GiB");
+    } else if (&column == &columns_.disk && counts_below_gib_) {
+      RequireUnits(value, "may be in GiB or in the unit of the memory");
+    } else if (column.is_explicit) {
+      item_.Warn(absl::StrCat("column ", Quoted(value.key), " has no unit; assumed GiB"));
+    }
+  }
+
+  void RequireUnits(const Value& value, absl::string_view reason) {
+    if (!item_.error.empty()) return;
+    std::string flags;
+    if (LacksUnit(columns_.memory))
+      absl::StrAppend(&flags, " --column 'memory=", columns_.memory.names[0], ":UNIT'");
+    if (LacksUnit(columns_.disk))
+      absl::StrAppend(&flags, " --column 'disk=", columns_.disk.names[0], ":UNIT'");
+    item_.unit_error = absl::StrCat(value.key, ": ", Quoted(value.text), " ", reason,
+                                    "; state the unit, e.g. MiB or GiB, with", flags);
   }
 
   void ReadGpus() {
-    const Value& value = Get(columns_.gpus);
-    Item trial;
-    const uint32_t gpus = ReadCount(value, columns_.gpus.is_explicit ? item_ : trial);
-    if (!trial.error.empty())
-      return item_.Warn(
-          absl::StrCat("ignored column ", Quoted(value.key), ", which is not a whole number"));
+    const uint32_t gpus = ReadCount(Get(columns_.gpus), item_);
     if (gpus > 0) item_.gpus = {{Get(columns_.gpu_model).text, gpus}};
   }
 
   void ReadState() {
-    if (const Value& state = Get(columns_.state); !state.text.empty()) {
+    bool has_state = false;
+    for (const std::string& name : columns_.state.names) {
+      const Value& state = record_.value[name];
+      if (IsAbsent(state.text)) continue;
+      has_state = true;
       ApplyState(state);
-    } else if (&state != &missing_ || (!item_.node.empty() && !columns_.state.is_assumed)) {
-      item_.Warn("no state; assumed to be running");
     }
+    if (!has_state &&
+        (&Get(columns_.state) != &missing_ || (!item_.node.empty() && !columns_.state.is_assumed)))
+      item_.Warn("no state; assumed to be running");
     if (preset_.kind == ItemKind::kNode) {
       const Value& maintenance = Get(columns_.maintenance);
-      if (ReadFlag(columns_.maintenance))
+      if (ReadBool(maintenance, item_))
         Cordon(absl::StrCat(Quoted(maintenance.key), " is true"), item_);
-    } else if (ReadFlag(columns_.is_template)) {
+    } else if (ReadBool(Get(columns_.is_template), item_)) {
       item_.state = ItemState::kTemplate;
     }
   }
 
-  bool ReadFlag(const Column& column) {
-    const Value& value = Get(column);
-    if (!column.is_assumed || ParseBool(value.text).has_value()) return ReadBool(value, item_);
-    item_.Warn(absl::StrCat("ignored column ", Quoted(value.key), ", which is not true or false"));
-    return false;
-  }
-
   void ApplyState(const Value& value) {
     const std::optional<ItemState> state = ParseState(value.text, preset_.kind);
-    if (state == ItemState::kRunning) return;
-    const std::string description =
-        absl::StrCat(state ? "" : "unknown ", "state ", Quoted(value.text));
-    if (!state && columns_.state.is_assumed)
-      return item_.Warn(description + "; assumed to be running");
-    if (preset_.kind == ItemKind::kNode) return Cordon(description, item_);
-    if (!state)
-      return item_.Fail(
-          absl::StrCat(value.key, ": ", description, "; use e.g. running or stopped"));
-    if (item_.state == ItemState::kRunning) item_.state = *state;
+    if (!state) {
+      item_.Fail(absl::StrCat(value.key, ": unknown state ", Quoted(value.text),
+                              "; use e.g. running or stopped, or rename the column"));
+    } else if (preset_.kind == ItemKind::kVm) {
+      item_.state = std::max(item_.state, *state);
+    } else if (*state != ItemState::kRunning) {
+      Cordon("state " + Quoted(value.text), item_);
+    }
   }
 
   void ReadLabels() {
@@ -192,6 +198,8 @@ class ColumnReader {
   const Preset& preset_;
   const Columns& columns_;
   Item& item_;
+  DecimalMark mark_;               // the record's, unless its memory shows another
+  bool counts_below_gib_ = false;  // the unit of the memory column is smaller than GiB
   const Value missing_{};
 };
 

@@ -18,12 +18,13 @@ Preset OwnPreset(ItemKind kind) {
       .label_list = {.names = {"labels"}},
   };
   if (kind == ItemKind::kNode) {
-    columns.maintenance = {.names = {"maintenance"}, .is_assumed = true};
+    columns.maintenance.names = {"maintenance"};
+    columns.state.names.emplace_back("ConnectionState");
     for (const char* const key : {"datacenter", "zone", "rack"}) columns.labels[key].names = {key};
   } else {
     columns.node.names = {"node"};
     columns.scope.names = {"namespace"};
-    columns.is_template = {.names = {"template"}, .is_assumed = true};
+    columns.is_template.names = {"template"};
   }
   return {.kind = kind, .columns = std::move(columns), .advice = "choose the file's --format"};
 }

@@ -29,7 +29,7 @@ TEST(CsvTest, OrdinaryVariantsGiveTheSameItem) {
         "Memory;NAME;vCPU\r\n1,5;ü;8\r\n",
         "\xEF\xBB\xBFname\tvcpu\tmemory\n\n ü\u00a0\t8\t1536MiB\n\t\t\n",
         "sep=;\nHosts, by name\nname;vcpu;Memory (MB)\nü;8;1.536\nTotal;8;1.536\n",
-        "name,vcpu,memory_mb\n\xFC,8,\"1,536\"\nname,vcpu,memory_mb\n",
+        "name,vcpu,memory_mb\nü,8,\"1,536\"\nname,vcpu,memory_mb\n",
         "+---+\n| name | vcpu | memory |\n+---+\n| ü | 8 | 1.5 |\n+---+\n"}) {
     EXPECT_THAT(Items(text), ElementsAre("ü 8000 1536 -")) << text;
   }
@@ -47,6 +47,7 @@ TEST(CsvTest, AnUnusableRowDoesNotRefuseTheFile) {
 
 TEST(CsvTest, RefusalsNameTheCause) {
   EXPECT_THAT(Refusal(""), HasSubstr("empty"));
+  EXPECT_THAT(Refusal("name,vcpu,memory\nBüro,8,1\nK\xF6ln,8,1\n"), HasSubstr("list:3: not UTF-8"));
   EXPECT_THAT(Refusal("name,vcpu,memory\n"), HasSubstr("no data rows"));
   EXPECT_THAT(Refusal("name,vcpu\na,8\n"), HasSubstr("no column \"memory\""));
   EXPECT_THAT(Refusal("name,vcpu,memory\na,8,1\n", Vms("own")), HasSubstr("node is missing"));
@@ -98,7 +99,7 @@ TEST(WorkbookTest, DecodesEscapesAndKeepsFractions) {
 
 TEST(WorkbookTest, DetectsTheDecimalMarkOfTextCells) {
   const std::string sheet = R"(<a>
-    <row><c><v>name</v></c><c><v>vcpu</v></c><c><v>memory</v></c></row>
+    <row><c><v>name</v></c><c><v>vcpu</v></c><c><v>memory GB</v></c></row>
     <row><c><v>a</v></c><c><v>1</v></c><c t="inlineStr"><is><t>2.000</t></is></c></row>
     <row><c><v>b</v></c><c><v>1</v></c><c t="inlineStr"><is><t>384,5</t></is></c></row>
     <row><c><v>c</v></c><c><v>1</v></c><c><v>2.125</v></c></row></a>)";

@@ -11,8 +11,10 @@
 namespace blixard::rpc::inventory {
 namespace {
 
+using ::testing::AllOf;
 using ::testing::Contains;
 using ::testing::ElementsAre;
+using ::testing::EndsWith;
 using ::testing::HasSubstr;
 
 TEST(QuantityTest, ThousandthsSurviveRounding) {
@@ -55,15 +57,74 @@ TEST(ColumnsTest, NamedColumnsMustExistAndOthersAreReported) {
   }
 }
 
-TEST(ColumnsTest, AnUnknownStateIsReported) {
+TEST(ColumnsTest, DoubtfulSizesRefuseTheFileUntilFlagsSettleTheirUnits) {
+  const std::string text = "name,vcpu,memory,disk\na,4,1GiB,1GiB\nb,4,4096,102400\n";
+  EXPECT_THAT(Refusal(text),
+              AllOf(HasSubstr("list:3: memory: \"4096\" is implausible as GiB"),
+                    EndsWith("with --column 'memory=memory:UNIT' --column 'disk=disk:UNIT'")));
+  EXPECT_THAT(
+      Refusal(text, {.columns = {"memory=memory:MiB"}}),
+      AllOf(HasSubstr("list:3: disk: \"102400\""), EndsWith("with --column 'disk=disk:UNIT'")));
+  EXPECT_THAT(Items(text, {.columns = {"memory=memory:MiB", "disk=disk:MiB"}}),
+              ElementsAre("a 4000 1024 1", "b 4000 4096 100"));
+  EXPECT_THAT(Refusal("name,vcpu,Memory MB,disk\na,4,4096,100\n"), HasSubstr("'disk=disk:UNIT'"));
+  EXPECT_THAT(Refusal(R"({"name": "a", "vcpu": 1, "spec": {"ram": 512}})",
+                      {.columns = {"memory=spec.ram"}}),
+              EndsWith("with --column 'memory=spec.ram:UNIT'"));
+}
+
+TEST(ColumnsTest, OtherBareSizesAreGib) {
+  EXPECT_THAT(Items("name,vcpu,memory,disk\na,4,512,102400\nb,4,512MiB,20\nTotal,8,99999,1\n"),
+              ElementsAre("a 4000 524288 102400", "b 4000 512 20"));
+  EXPECT_THAT(Items("name,vcpu,Memory GB,disk\na,1,256,20\n"), ElementsAre("a 1000 262144 20"));
+  EXPECT_THAT(Items("name,vcpu,Memory MB,disk\na,1,256,0\n"), ElementsAre("a 1000 256 0"));
+}
+
+TEST(ColumnsTest, TheMemorySettlesTheThousandsSeparatorOfItsRow) {
+  EXPECT_THAT(Items("name,vcpu,Memory MB,Disk MB\na,4,4.096,102.400\nb,4,512,102.400\n"),
+              ElementsAre("a 4000 4096 100", HasSubstr("unambiguous decimal separator")));
+  EXPECT_THAT(Items("name;vcpu;Memory MB;Disk MB\na;4;4.096;102.400\nb;4;512;102.400\n"),
+              ElementsAre("a 4000 4096 100", HasSubstr("unambiguous decimal separator")));
+}
+
+TEST(ColumnsTest, EveryStateColumnCounts) {
+  const std::string hosts =
+      "name,vcpu,memory,PowerState,State,ConnectionState\na,1,1,PoweredOn,up,Connected\n"
+      "b,1,1,PoweredOn,Maintenance,\nc,1,1,PoweredOn,-,Maintenance\nd,1,1,PoweredOff,up,"
+      "Connected\n";
+  EXPECT_THAT(Items(hosts), ElementsAre("a 1000 1024 -", "b 1000 1024 - stopped",
+                                        "c 1000 1024 - stopped", "d 1000 1024 - stopped"));
+  EXPECT_THAT(Items(hosts, {.columns = {"state=PowerState"}}), Contains("b 1000 1024 -"));
+  EXPECT_THAT(
+      Items("name,node,vcpu,memory,powerstate,status\na,n,1,1,on,offline\nb,n,1,1,off,template\n",
+            Vms("own")),
+      ElementsAre("a 1000 1024 - @n stopped", "b 1000 1024 - @n template"));
+}
+
+TEST(ColumnsTest, AnUnknownStateFailsItsItem) {
   const std::string text = "name,node,vcpu,memory,state\na,n,1,1,Ohio\ntotal,n,1,1,SHUT OFF\n";
   ReadOptions options = Vms("own");
-  EXPECT_THAT(Items(text, options),
-              ElementsAre("a 1000 1024 - @n", "total 1000 1024 - @n stopped"));
-  EXPECT_THAT(ReadOrFail(text, options).items.at(0).warnings,
-              Contains(HasSubstr("unknown state \"Ohio\"")));
+  EXPECT_THAT(Items(text, options), ElementsAre(HasSubstr("list:2: state: unknown state \"Ohio\""),
+                                                "total 1000 1024 - @n stopped"));
   options.columns = {"state=state"};
   EXPECT_THAT(Items(text, options).at(0), HasSubstr("unknown state \"Ohio\""));
+  EXPECT_THAT(Refusal("name,vcpu,memory,status\na,1,1,decommissioning\n"),
+              HasSubstr("unknown state"));
+}
+
+TEST(ColumnsTest, AnUnreadableFlagOrGpuCountFailsItsItem) {
+  EXPECT_THAT(Items("name,vcpu,memory,maintenance,gpus\na,1,1,x,\nb,1,1,,2x T4\nc,1,1,no,2\n"),
+              ElementsAre(HasSubstr("maintenance: want true or false"),
+                          HasSubstr("gpus: want a whole number"), "c 1000 1024 - gpu::2"));
+  EXPECT_THAT(Refusal("name,node,vcpu,memory,template\na,n,1,1,ja\n", Vms("own")),
+              HasSubstr("template: want true or false"));
+}
+
+TEST(ColumnsTest, OnlyItsNameMakesARowATotal) {
+  EXPECT_THAT(
+      Items("zone,name,vcpu,memory,load\nSoMa,a,1,1,average\nSoMa,short,1\nx,Grand Total,1,1,\n"
+            "Total:,,1,1,\nx,Rack 1 Ergebnis,1,1,\n,Sum\n"),
+      ElementsAre("a 1000 1024 - zone=SoMa", HasSubstr("list:3: the row starting with")));
 }
 
 TEST(RvtoolsTest, AllHeaderStylesGiveTheSameItems) {

@@ -64,9 +64,6 @@ TEST(CsvNumberTest, ReadsTheFormsOfManyCountries) {
                                          {"1\xE2\x80\xAF"
                                           "234",
                                           kUnclear, 1234},
-                                         {"1\xA0"
-                                          "234",
-                                          kUnclear, 1234},  // Windows-1252
                                          {"1'234.5", kPoint, 1234.5}}) {
     const std::optional<double> number = ParseNumber(c.text, c.mark);
     ASSERT_TRUE(number.has_value()) << c.text;

@@ -36,8 +36,6 @@ TEST(TextFileTest, EncodingAndLineEndsMakeNoDifference) {
                           "a,b\n1,2\n"},
                          {"little endian", "\xFF\xFE" + Utf16("a,b\n1,2\n", false)},
                          {"big endian", "\xFE\xFF" + Utf16("a,b\n1,2\n", true)},
-                         {"little endian without a mark", Utf16("a,b\n1,2\n", false)},
-                         {"big endian without a mark", Utf16("a,b\n1,2\n", true)},
                          {"Windows", "a,b\r\n1,2\r\n"},
                          {"old Mac", "a,b\r1,2\r"},
                          {"mixed", "a,b\r\n1,2\n"},
@@ -49,11 +47,48 @@ TEST(TextFileTest, EncodingAndLineEndsMakeNoDifference) {
   }
 }
 
-TEST(TextFileTest, LettersKeepTheirMeaningOrTheirBytes) {
-  EXPECT_EQ(*ReadTextFile(CsvFile(std::string("\xFF\xFE\xE4\x00", 4))), "\xC3\xA4");
-  EXPECT_EQ(*ReadTextFile(CsvFile("B\xC3\xA4r")), "B\xC3\xA4r");
-  EXPECT_EQ(*ReadTextFile(CsvFile("B\xE4r")), "B\xE4r");  // Windows-1252
+TEST(TextFileTest, LettersKeepTheirMeaning) {
+  EXPECT_EQ(*ReadTextFile(CsvFile(std::string("\xFF\xFE\xE4\x00", 4))), "ä");
+  EXPECT_EQ(*ReadTextFile(CsvFile(std::string("\xFF\xFE\0\0\xE4\0\0\0", 8))), "ä");  // UTF-32
+  EXPECT_EQ(*ReadTextFile(CsvFile("Bär")), "Bär");
   EXPECT_EQ(*ReadTextFile(CsvFile("")), "");
+}
+
+TEST(TextFileTest, CharactersMaySpanTheBlocksOfALongFile) {
+  std::string utf8;
+  std::string utf16 = "\xFF\xFE";
+  for (int i = 0; i < 30'000; ++i) {
+    utf8 += "\U0001F680\n";
+    utf16 += std::string("\x3D\xD8\x80\xDE\n\0", 6);
+  }
+  EXPECT_TRUE(DecodeText("f", utf8).value_or("") == utf8);
+  EXPECT_TRUE(DecodeText("f", utf16).value_or("") == utf8);
+  EXPECT_THAT(DecodeText("f", utf8 + "\xFC").status().ToString(), HasSubstr("f:30001: not UTF-8"));
+}
+
+TEST(TextFileTest, OtherEncodingsAreRefusedWithTheLineAndTheRemedy) {
+  struct Case {
+    const char* reason;
+    std::string bytes;
+    const char* want;
+  };
+  for (const Case& c : std::vector<Case>{
+           {"one row in Windows-1252", "Bär\r\nb\r\nB\xE4r\r\n", "f:3: not UTF-8 text"},
+           {"Windows-1251", "a\n\xC1\xF3\xF5\n", "f:2: not UTF-8 text"},
+           {"after a mark", "\xEF\xBB\xBF\n\xFC", "f:2: not UTF-8 text"},
+           {"cut character", "a\n\xC3", "f:2: not UTF-8 text"},
+           {"surrogate", "\xED\xA0\x80", "f:1: not UTF-8 text"},
+           {"beyond U+10FFFF", "\xF4\x90\x80\x80", "f:1: not UTF-8 text"},
+           {"NUL", std::string("ab\nc\0d", 6), "f:2: not UTF-8 text (found a NUL byte)"},
+           {"no mark", Utf16("a\nb", false), "f:1: not UTF-8 text (found a NUL byte)"},
+           {"no mark, big endian", Utf16("a\nb", true), "f:1: not UTF-8 text (found a NUL byte)"},
+           {"odd size", "\xFF\xFE" + Utf16("a\n", false) + "b", "f:2: not UTF-16LE text"}}) {
+    SCOPED_TRACE(c.reason);
+    const absl::Status status = DecodeText("f", c.bytes).status();
+    EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
+    EXPECT_EQ(status.message(),
+              c.want + std::string("; save the file as UTF-8 (in Excel: CSV UTF-8)"));
+  }
 }
 
 TEST(TextFileTest, WhatIsNoTextIsNamed) {
@@ -62,10 +97,6 @@ TEST(TextFileTest, WhatIsNoTextIsNamed) {
     const char* want;
   };
   for (const Case& c : std::vector<Case>{
-           {std::string("ab\nc\0d", 6), ".csv:2: not a text file: found a NUL byte"},
-           {"\xFF\xFE"
-            "abc",
-            ".csv: invalid UTF-16LE at byte 4"},
            {"PK\x03\x04"
             "xl",
             "not a text file but a workbook or another zip archive: save the sheet as CSV"},
