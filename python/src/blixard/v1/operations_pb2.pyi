@@ -242,6 +242,7 @@ class Event(_message.Message):
     HEARTBEAT: Event.Cause
     HOST_REFUSED: Event.Kind
     JOINED: Event.Kind
+    KILLED: Event.Kind
     KIND_UNSPECIFIED: Event.Kind
     MAINTAINED: Event.Kind
     MAINTENANCE: Event.Cause
@@ -397,7 +398,7 @@ class GetUserDataResponse(_message.Message):
     def __init__(self, *, user_data: _Optional[bytes] = ...) -> None: ...
 
 class GuestReport(_message.Message):
-    __slots__ = ["cpu_features", "disks", "exit", "generation", "mac_prefix", "message", "prepared", "released", "state", "status", "vm_id"]
+    __slots__ = ["cpu_features", "disks", "exit", "generation", "killed", "mac_prefix", "message", "on_local_file_system", "prepared", "released", "state", "status", "vm_id"]
     class Exit(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     ABORTED: GuestReport.Exit
@@ -407,14 +408,16 @@ class GuestReport(_message.Message):
     disks: _placement_pb2.DiskReport
     exit: GuestReport.Exit
     generation: int
+    killed: bool
     mac_prefix: int
     message: str
+    on_local_file_system: bool
     prepared: bool
     released: bool
     state: _placement_pb2.VmState
     status: _placement_pb2.GuestStatus
     vm_id: int
-    def __init__(self, *, vm_id: _Optional[int] = ..., generation: _Optional[int] = ..., state: _Optional[_Union[_placement_pb2.VmState, str]] = ..., message: _Optional[str] = ..., status: _Optional[_Union[_placement_pb2.GuestStatus, _Mapping]] = ..., exit: _Optional[_Union[GuestReport.Exit, str]] = ..., prepared: bool = ..., released: bool = ..., mac_prefix: _Optional[int] = ..., cpu_features: _Optional[_Iterable[str]] = ..., disks: _Optional[_Union[_placement_pb2.DiskReport, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, vm_id: _Optional[int] = ..., generation: _Optional[int] = ..., state: _Optional[_Union[_placement_pb2.VmState, str]] = ..., message: _Optional[str] = ..., status: _Optional[_Union[_placement_pb2.GuestStatus, _Mapping]] = ..., exit: _Optional[_Union[GuestReport.Exit, str]] = ..., prepared: bool = ..., released: bool = ..., mac_prefix: _Optional[int] = ..., cpu_features: _Optional[_Iterable[str]] = ..., disks: _Optional[_Union[_placement_pb2.DiskReport, _Mapping]] = ..., on_local_file_system: bool = ..., killed: bool = ...) -> None: ...
 
 class HeartbeatRequest(_message.Message):
     __slots__ = ["incarnation", "node"]
@@ -470,7 +473,7 @@ class ListAssignmentsRequest(_message.Message):
     def __init__(self, *, node: _Optional[str] = ..., incarnation: _Optional[int] = ..., known_version: _Optional[int] = ..., wait_seconds: _Optional[int] = ..., position: _Optional[bytes] = ...) -> None: ...
 
 class ListAssignmentsResponse(_message.Message):
-    __slots__ = ["applied_index", "assignments", "inherited_owner_ids", "join_again", "load_interval_seconds", "owner_id", "position", "records_low_space", "records_status", "report_again", "unchanged", "version"]
+    __slots__ = ["applied_index", "assignments", "inherited_owner_ids", "join_again", "load_interval_seconds", "owner_id", "position", "records_file_systems", "records_low_space", "records_status", "report_again", "unchanged", "version"]
     applied_index: int
     assignments: _containers.RepeatedCompositeFieldContainer[Assignment]
     inherited_owner_ids: _containers.RepeatedScalarFieldContainer[str]
@@ -478,12 +481,13 @@ class ListAssignmentsResponse(_message.Message):
     load_interval_seconds: int
     owner_id: str
     position: bytes
+    records_file_systems: bool
     records_low_space: bool
     records_status: bool
     report_again: bool
     unchanged: bool
     version: int
-    def __init__(self, *, applied_index: _Optional[int] = ..., version: _Optional[int] = ..., unchanged: bool = ..., assignments: _Optional[_Iterable[_Union[Assignment, _Mapping]]] = ..., records_status: bool = ..., load_interval_seconds: _Optional[int] = ..., owner_id: _Optional[str] = ..., inherited_owner_ids: _Optional[_Iterable[str]] = ..., join_again: bool = ..., records_low_space: bool = ..., position: _Optional[bytes] = ..., report_again: bool = ...) -> None: ...
+    def __init__(self, *, applied_index: _Optional[int] = ..., version: _Optional[int] = ..., unchanged: bool = ..., assignments: _Optional[_Iterable[_Union[Assignment, _Mapping]]] = ..., records_status: bool = ..., load_interval_seconds: _Optional[int] = ..., owner_id: _Optional[str] = ..., inherited_owner_ids: _Optional[_Iterable[str]] = ..., join_again: bool = ..., records_low_space: bool = ..., position: _Optional[bytes] = ..., report_again: bool = ..., records_file_systems: bool = ...) -> None: ...
 
 class ListDisksRequest(_message.Message):
     __slots__ = ["consistency", "page_token", "states", "tenant", "vm_id"]
@@ -845,6 +849,7 @@ class Problem(_message.Message):
     UNHEALTHY_NODE: Problem.Kind
     UNHEARD_NODE: Problem.Kind
     UNKNOWN_GUESTS: Problem.Kind
+    UNRECOVERABLE_VM: Problem.Kind
     UNREPORTED_NODE: Problem.Kind
     UNUSABLE_TEMPLATE: Problem.Kind
     VIOLATED_GROUP: Problem.Kind

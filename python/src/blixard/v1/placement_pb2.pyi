@@ -1083,7 +1083,7 @@ class VmResult(_message.Message):
     def __init__(self, *, outcome: _Optional[_Union[VmOutcome, str]] = ..., vm_id: _Optional[int] = ..., node_id: _Optional[int] = ..., reason: _Optional[_Union[Reason, str]] = ..., node_name: _Optional[str] = ..., cells: _Optional[_Iterable[int]] = ..., gpus: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class VmStatus(_message.Message):
-    __slots__ = ["cpu_features", "default_policy", "desired", "disks", "disks_kept_by", "failures", "generation", "guest", "guest_options", "has_user_data", "message", "node_state", "observed", "operation", "options", "pinned_by", "protected_by", "requested_node", "stopped_by_drain", "target", "unblocked", "unconfirmed", "unmet_constraint"]
+    __slots__ = ["cpu_features", "default_policy", "desired", "disks", "disks_kept_by", "failures", "generation", "guest", "guest_options", "has_user_data", "message", "node_state", "observed", "on_local_file_system", "operation", "options", "pinned_by", "protected_by", "requested_node", "stopped_by_drain", "target", "unblocked", "unconfirmed", "unmet_constraint"]
     cpu_features: _containers.RepeatedScalarFieldContainer[str]
     default_policy: str
     desired: VmState
@@ -1097,6 +1097,7 @@ class VmStatus(_message.Message):
     message: str
     node_state: NodeStatus.State
     observed: VmState
+    on_local_file_system: bool
     operation: int
     options: VmOptions
     pinned_by: str
@@ -1107,7 +1108,7 @@ class VmStatus(_message.Message):
     unblocked: bool
     unconfirmed: bool
     unmet_constraint: str
-    def __init__(self, *, desired: _Optional[_Union[VmState, str]] = ..., observed: _Optional[_Union[VmState, str]] = ..., generation: _Optional[int] = ..., options: _Optional[_Union[VmOptions, _Mapping]] = ..., message: _Optional[str] = ..., failures: _Optional[int] = ..., operation: _Optional[int] = ..., target: _Optional[str] = ..., node_state: _Optional[_Union[NodeStatus.State, str]] = ..., default_policy: _Optional[str] = ..., guest_options: _Optional[_Union[GuestOptions, _Mapping]] = ..., guest: _Optional[_Union[GuestStatus, _Mapping]] = ..., has_user_data: bool = ..., unblocked: bool = ..., stopped_by_drain: bool = ..., cpu_features: _Optional[_Iterable[str]] = ..., disks: _Optional[_Union[DiskReport, _Mapping]] = ..., pinned_by: _Optional[str] = ..., protected_by: _Optional[str] = ..., disks_kept_by: _Optional[str] = ..., requested_node: _Optional[str] = ..., unmet_constraint: _Optional[str] = ..., unconfirmed: bool = ...) -> None: ...
+    def __init__(self, *, desired: _Optional[_Union[VmState, str]] = ..., observed: _Optional[_Union[VmState, str]] = ..., generation: _Optional[int] = ..., options: _Optional[_Union[VmOptions, _Mapping]] = ..., message: _Optional[str] = ..., failures: _Optional[int] = ..., operation: _Optional[int] = ..., target: _Optional[str] = ..., node_state: _Optional[_Union[NodeStatus.State, str]] = ..., default_policy: _Optional[str] = ..., guest_options: _Optional[_Union[GuestOptions, _Mapping]] = ..., guest: _Optional[_Union[GuestStatus, _Mapping]] = ..., has_user_data: bool = ..., unblocked: bool = ..., stopped_by_drain: bool = ..., cpu_features: _Optional[_Iterable[str]] = ..., disks: _Optional[_Union[DiskReport, _Mapping]] = ..., pinned_by: _Optional[str] = ..., protected_by: _Optional[str] = ..., disks_kept_by: _Optional[str] = ..., requested_node: _Optional[str] = ..., unmet_constraint: _Optional[str] = ..., unconfirmed: bool = ..., on_local_file_system: bool = ...) -> None: ...
 
 class WatchRequest(_message.Message):
     __slots__ = ["after_index", "include_status", "node", "tenant"]
