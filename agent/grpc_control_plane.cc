@@ -169,6 +169,8 @@ v1::GuestReport ToProto(const GuestReport& guest) {
     *report.mutable_status() = ToProto(*guest.status);
     report.mutable_cpu_features()->Add(guest.status->cpu_features.begin(),
                                        guest.status->cpu_features.end());
+    if (const std::optional<bool> is_local = guest.status->on_local_file_system)
+      report.set_on_local_file_system(*is_local);
   }
   report.set_exit(static_cast<v1::GuestReport::Exit>(guest.exit));
   report.set_prepared(guest.prepared);
@@ -236,7 +238,10 @@ class GrpcSession final : public Session {
           absl::StrCat("the agent needs feature level ", rpc::kOldestClusterLevel,
                        ", and changes no guest until then; finish upgrading every replica"));
     }
-    if (response->join_again() || was_level_too_low_)
+    has_dropped_file_systems_ |= !response->records_file_systems();
+    const bool is_upgraded =
+        was_level_too_low_ || (has_dropped_file_systems_ && response->records_file_systems());
+    if (response->join_again() || is_upgraded)
       return absl::FailedPreconditionError(
           "the cluster needs a new report after an upgrade or a restore; joining again");
     version_ = response->version();
@@ -322,6 +327,7 @@ class GrpcSession final : public Session {
   bool owes_report_ = false;
   uint64_t sequence_ = 0;
   bool was_level_too_low_ = false;
+  bool has_dropped_file_systems_ = false;  // the cluster, from this session's reports
   std::atomic<uint32_t> load_interval_seconds_ = 0;
   std::atomic<uint64_t> leader_term_ = 0;
 };

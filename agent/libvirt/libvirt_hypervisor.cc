@@ -226,6 +226,8 @@ absl::Status LibvirtHypervisor::ReadDefinition(virDomain* domain, const Assignme
   GuestStatus& status = guest.status;
   guest.mac_prefix = MacPrefixOf(root.Text("uuid"));
   status.local_state = DescribeLocalState(root);
+  if (const std::optional<std::string> disk = FindLocalDisk(root))
+    status.on_local_file_system = !disk->empty();
   status.console = ConsoleCommand(root, options_.uri);
   status.boot_log = FindBootLog(root);
   status.changed_disks = FindChangedDisk(root);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <set>
 #include <system_error>
 
@@ -51,15 +52,22 @@ std::set<std::string> ListOtherMounts() {
   return mounts;
 }
 
-// False if unsure. It never touches a network file system, which may hang, or follows a link.
-bool IsLocalFile(const std::filesystem::path& file) {
+// Nullopt if the file cannot be examined. It follows links itself, so that it never touches a
+// network file system, which may hang.
+std::optional<bool> IsLocalFile(const std::filesystem::path& file, int links_left = 40) {
   const std::set<std::string> other_mounts = ListOtherMounts();
   std::filesystem::path walked;
-  for (const std::filesystem::path& part : file) {
-    walked /= part;
-    if (part == "." || part == ".." || other_mounts.contains(walked)) return false;
+  for (auto part = file.begin(); part != file.end(); ++part) {
+    walked = (walked / *part).lexically_normal();
+    if (other_mounts.contains(walked)) return false;
     std::error_code error;
-    if (std::filesystem::is_symlink(walked, error) || error) return false;
+    const bool is_link = std::filesystem::is_symlink(walked, error);
+    if (error) return std::nullopt;
+    if (!is_link) continue;
+    std::filesystem::path target = walked.parent_path() / read_symlink(walked, error);
+    if (error || links_left == 0) return std::nullopt;
+    while (++part != file.end()) target /= *part;
+    return IsLocalFile(target, links_left - 1);
   }
   return file.is_absolute();
 }
@@ -67,18 +75,24 @@ bool IsLocalFile(const std::filesystem::path& file) {
 // Later versions of libvirt can be configured to treat a local directory as shared.
 std::string FindUnsharedDisk(virConnect* connection, const XmlNode& xml) {
   unsigned long version = 0;  // NOLINT(google-runtime-int): libvirt's type
-  if (!xml.Has("self::*[@type = 'kvm' or @type = 'qemu']") ||
-      virConnectGetLibVersion(connection, &version) < 0 || version >= 10'007'000)
-    return "";
-  for (const XmlNode& disk :
-       xml.Select("devices/disk[source/@file and not(readonly or shareable)]")) {
-    if (IsLocalFile(disk.Text("source/@file")))
-      return absl::StrCat("its disk ", disk.Text("target/@dev"), " is not on shared storage");
-  }
-  return "";
+  if (virConnectGetLibVersion(connection, &version) < 0 || version >= 10'007'000) return "";
+  const std::string disk = FindLocalDisk(xml).value_or("");
+  return disk.empty() ? "" : absl::StrCat("its disk ", disk, " is not on shared storage");
 }
 
 }  // namespace
+
+std::optional<std::string> FindLocalDisk(const XmlNode& xml) {
+  std::optional<std::string> none = "";
+  for (const XmlNode& disk : xml.Select("self::*[@type = 'kvm' or @type = 'qemu']/devices/"
+                                        "disk[source/@file and "
+                                        "not(readonly or shareable or transient)]")) {
+    const std::optional<bool> is_local = IsLocalFile(disk.Text("source/@file"));
+    if (is_local.value_or(false)) return disk.Text("target/@dev");
+    if (!is_local.has_value()) none.reset();
+  }
+  return none;
+}
 
 std::string FindUnmigratableDevice(const XmlNode& xml) {
   for (const auto& [xpath, reason] : kMigrationRefusals) {

@@ -44,6 +44,8 @@ struct GuestStatus {
   std::vector<std::string> cpu_features{};  // of the running guest; empty: unknown
   std::string console{};                    // a command that opens it on the host
   std::string boot_log{};                   // the path of the console's output
+  // Whether a writable disk is on a local file system. Unset: unchanged.
+  std::optional<bool> on_local_file_system{};
 
   bool operator==(const GuestStatus&) const = default;
 };

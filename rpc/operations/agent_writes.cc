@@ -118,6 +118,9 @@ void TranslateGuest(const v1::GuestReport& reported,
   guest.set_prepared(reported.prepared());
   guest.set_released(reported.released());
   if (reported.has_disks()) TranslateDisks(reported.disks(), *guest.mutable_disks());
+  if (reported.has_on_local_file_system())
+    guest.set_on_local_file_system(reported.on_local_file_system());
+  guest.set_killed(reported.killed());
   guest.set_mac_prefix(reported.mac_prefix() & 0xffff);
   if (!reported.has_status()) return;
   CopyGuestStatus(reported.status(), *guest.mutable_status(), [](const std::string& text) {

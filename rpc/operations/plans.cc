@@ -29,6 +29,7 @@
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/leader/maintenance_driver.h"
 #include "scheduler/replicated/leader/sandbox.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/store/node_failures.h"
 #include "scheduler/state/tenants.h"
 
@@ -91,6 +92,7 @@ void AddLosses(const Sandbox& sandbox, std::vector<scheduler::DomainLoss> losses
   std::ranges::stable_sort(losses, std::greater(),
                            [](const auto& loss) { return loss.left_over.size(); });
   losses.resize(std::min(losses.size(), kMaxShownLosses));
+  const scheduler::Fleet& fleet = sandbox.state().ledger().fleet();
   size_t shown = 0;
   for (const scheduler::DomainLoss& loss : losses) {
     auto& message = *response.add_losses();
@@ -105,7 +107,11 @@ void AddLosses(const Sandbox& sandbox, std::vector<scheduler::DomainLoss> losses
       vm.set_tenant(std::string(key.tenant));
       vm.set_name(std::string(key.name));
       vm.set_reason(static_cast<v1::Reason>(blocked.misfit));
-      vm.set_message(blocked.message);
+      // The planners know only of the local disks in a VM's constraints.
+      const scheduler::stored::Disks& disks = sandbox.state().lifecycle().disks(blocked.vm);
+      vm.set_message(scheduler::lifecycle::AreLocal(fleet, disks)
+                         ? scheduler::lifecycle::ExplainLocalDisks(fleet, disks)
+                         : blocked.message);
     }
   }
 }

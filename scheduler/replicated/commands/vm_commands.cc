@@ -168,10 +168,13 @@ Result CheckHost(const Editor& editor, const PlacedVmRecord& changed,
 // An agent migrates only the memory of a running guest. An owner may copy its disks as well.
 Result CheckLocalDisks(const Editor& editor, const PlacedVmRecord& guest, NodeId target) {
   const Body::Migrate& request = editor.command().migrate();
-  if (!lifecycle::HasLocalDisks(editor.table(), guest.ref()) || target == guest.vm.node) return {};
+  if (!lifecycle::HasLocalDisks(editor.table(), editor.fleet(), guest.ref()) ||
+      target == guest.vm.node)
+    return {};
   const auto refuse = [&](absl::string_view why) {
-    return Refuse(OutcomeCode::kUnsuitable, "cannot migrate VM \"", guest.record.name(),
-                  "\": it has local disks; ", why);
+    return Refuse(OutcomeCode::kUnsuitable, "cannot migrate VM \"", guest.record.name(), "\": ",
+                  lifecycle::ExplainLocalDisks(editor.fleet(), editor.table().disks(guest.id())),
+                  "; ", why);
   };
   if (!request.disks_moved() || target == kNoNode)
     return refuse("move them, and then name their node with --to and --disks-moved");

@@ -118,6 +118,29 @@ class DiskSimulation final : private HostEnvironment {
     Wait(2 * kLease);
   }
 
+  // Each host has storage of its own, and only the agents say so.
+  void KeepUndeclaredLocalDisks() {
+    if (has_pool_) return;
+    mounted_.clear();
+    finds_local_file_systems_ = true;
+    while (vms_.empty() || !OneIn(3)) Create();
+    Wait(kLease);
+    for (int step = 0; step < 10; ++step) {
+      ChangeVm();
+      const std::string host = AnyHost();
+      if (OneIn(3))
+        Try(calls::Drain(host, OneIn(2) ? stored::EVICTION_RESTART : stored::EVICTION_MIGRATE));
+      if (OneIn(3)) Try(calls::SetCordoned(host, false));
+      if (OneIn(4)) FenceAndRepair(host);
+      hosts_[host].fails_starts = OneIn(4);
+      Wait(OneIn(2) ? 1 : 2 * kLease);
+      for (const auto& [id, vm] : vms_) {
+        EXPECT_TRUE(vm.disk.empty() || cluster_.table().disks(id).node_name() == vm.disk)
+            << vm.name << " has left its disk on " << vm.disk;
+      }
+    }
+  }
+
  private:
   static constexpr uint64_t kLastMutantSeed = 1000;  // mutants rely on the histories up to it
   static constexpr int kLease = 4;
@@ -363,6 +386,7 @@ class DiskSimulation final : private HostEnvironment {
     }
     calls::Body::Report::Guest& report = hosts_[guest.host].details[guest.id];
     report.set_prepared(true);
+    if (finds_local_file_systems_) report.set_on_local_file_system(true);
     if (vm.is_reported) report.mutable_disks()->set_size_gib(kImageGib);
     return true;
   }
@@ -404,6 +428,7 @@ class DiskSimulation final : private HostEnvironment {
   std::set<std::string> mounted_ = {"h0", "h1", "h2"};  // the hosts that reach the shared storage
   bool is_pool_new_ = false;         // no agent can have reacted to its change yet
   bool has_lost_first_run_ = false;  // by a restore
+  bool finds_local_file_systems_ = false;
   std::map<uint64_t, Vm> vms_;
   uint64_t destroyed_ = 0;
 };
@@ -414,6 +439,7 @@ uint64_t SimulateDisks(uint64_t seed) {
   DiskSimulation(seed).RunDrills();
   DiskSimulation(seed).RestoreRepeatedly();
   DiskSimulation(seed).RestoreFromBeforeDiskMove();
+  DiskSimulation(seed).KeepUndeclaredLocalDisks();
   return DiskSimulation(seed).Run();
 }
 

@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "absl/strings/string_view.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -71,6 +72,11 @@ void ControllerState::OnPoolRelease() {
   if (state_.ledger().fleet().pools().size() == 0) return;
   queue.OnRelease();
   agenda.Notify(kPoolTopic);
+}
+
+void ControllerState::OnStorageChange() {
+  indexes.preemptible.reset();
+  OnVictimsChange();
 }
 
 void ControllerState::OnNodeChange(NodeId node) {
@@ -202,7 +208,8 @@ void ControllerState::OnDisksChange(uint64_t vm, const stored::Disks& before,
   if (before.node_gib() > 0) OnRelease(NodeId{before.node()});
   if (!state_.lifecycle().Has(RecordKind::kVm, vm)) return;
   if (after.node_gib() > 0) OnBooking(NodeId{after.node()});
-  if (before.local() == after.local() && before.pool() == after.pool()) return;
+  const Fleet& fleet = state_.ledger().fleet();
+  if (AreLocal(fleet, before) == AreLocal(fleet, after) && before.pool() == after.pool()) return;
   agenda.Notify(VmTopic(vm));
   OnSourceChange(NodeId{after.node()});
 }

@@ -81,6 +81,8 @@ class ControllerState {
   void OnGroupChange(absl::string_view group);
   void OnRecordChange(const stored::Record& before, const stored::Record& after);
   void OnVictimsChange() { has_new_victims_ |= agenda.waits_for_capacity(); }
+  // For a change of the pools that nodes reach, which decides whose disks count as local.
+  void OnStorageChange();
   void OnReservation(absl::string_view tenant);
   // Before a VM is booked on `target`, to which it moves.
   void OnDeparture(uint64_t vm, NodeId target);

@@ -72,9 +72,11 @@ stored::Disks DisksOf(const LifecycleTable& table, const Fleet& fleet, const VmR
   disks.set_node_name(std::string(fleet.name(vm.node)));
   disks.set_pinned(vm.record->options().pinned());
   disks.set_local(disks.report().local() || (vm.spec != nullptr && vm.spec->local_disks));
+  disks.set_on_local_file_system(before.on_local_file_system());
   disks.set_claims_pool(vm.spec != nullptr && !vm.spec->storage_pool.empty());
   // An operator who declares or moves local disks says that they are on the VM's node.
-  if (before.has_host() && (!disks.local() || NodeId{before.host().node()} == vm.node)) {
+  const bool are_local = disks.local() || AreUndeclaredLocal(fleet, before);
+  if (before.has_host() && (!are_local || NodeId{before.host().node()} == vm.node)) {
     *disks.mutable_host() = before.host();
   } else if (!vm.record->config().never_ran()) {
     SetDiskHost(table, disks);
@@ -126,8 +128,23 @@ bool MakesDisks(const LifecycleTable& table, const stored::Submission& request) 
          table.index().preparing_hosts.contains(request.options().template_name());
 }
 
-bool HasLocalDisks(const LifecycleTable& table, const VmRef& vm) {
-  return (vm.spec != nullptr && vm.spec->local_disks) || table.disks(vm.id).report().local();
+bool AreUndeclaredLocal(const Fleet& fleet, const stored::Disks& disks) {
+  return disks.on_local_file_system() && !disks.local() && !disks.report().has_local() &&
+         fleet.pools().Find(disks.pool()) == kNoPool &&
+         DefaultPoolNameOf(fleet, FindLastNode(fleet, disks)).empty();
+}
+
+bool AreLocal(const Fleet& fleet, const stored::Disks& disks) {
+  return disks.local() || AreUndeclaredLocal(fleet, disks);
+}
+
+bool HasLocalDisks(const LifecycleTable& table, const Fleet& fleet, const VmRef& vm) {
+  return (vm.spec != nullptr && vm.spec->local_disks) || AreLocal(fleet, table.disks(vm.id));
+}
+
+std::string ExplainLocalDisks(const Fleet& fleet, const stored::Disks& disks) {
+  if (!AreUndeclaredLocal(fleet, disks)) return "it has local disks";
+  return "it has local disks (if they are shared, declare that with pool set --default-storage)";
 }
 
 void SetDiskHost(const LifecycleTable& table, stored::Disks& disks) {

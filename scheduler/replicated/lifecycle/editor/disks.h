@@ -30,8 +30,15 @@ void MarkKept(const stored::Deletion& deletion, stored::Disks& disks);
 // Whether a prepare program will make disks for the request's VMs, even if they ask for none.
 bool MakesDisks(const LifecycleTable& table, const stored::Submission& request);
 
-// By the VM's constraints, or as reported.
-bool HasLocalDisks(const LifecycleTable& table, const VmRef& vm);
+// Whether an agent has found the disks on a local file system, and neither a pool, the VM's
+// constraints nor a prepare program says where they are.
+bool AreUndeclaredLocal(const Fleet& fleet, const stored::Disks& disks);
+// Whether only one host reaches the disks, whether or not that is declared.
+bool AreLocal(const Fleet& fleet, const stored::Disks& disks);
+// The same for a placed VM, whose disks need not have a record.
+bool HasLocalDisks(const LifecycleTable& table, const Fleet& fleet, const VmRef& vm);
+// The reason why such a VM cannot leave its node.
+std::string ExplainLocalDisks(const Fleet& fleet, const stored::Disks& disks);
 // Records that the present host of the VM's node has the disks.
 void SetDiskHost(const LifecycleTable& table, stored::Disks& disks);
 // The node of that host. kNoNode if there is none, or the node was removed or has another host.

@@ -55,9 +55,12 @@ std::optional<Blocker> FindMoveBlocker(const PlannedState& state, const VmRef& v
   const LifecycleTable& table = state.lifecycle();
   const stored::VmRecord& record = *vm.record;
   if (IsUnconfirmed(record)) return BlockedBy(record, kUnconfirmedBlocker);
-  const bool has_local_disks = HasLocalDisks(table, vm);
-  if (has_local_disks && vm.id != rules.moved_disks)
-    return WithCause({Cause::kLocalDisks}, BlockedBy(record, "it has local disks"));
+  const Fleet& fleet = state.ledger().fleet();
+  const bool has_local_disks = HasLocalDisks(table, fleet, vm);
+  if (has_local_disks && vm.id != rules.moved_disks) {
+    return WithCause({Cause::kLocalDisks},
+                     BlockedBy(record, ExplainLocalDisks(fleet, table.disks(vm.id))));
+  }
   if (record.options().pinned())
     return WithCause({Cause::kPinned}, BlockedBy(record, "the VM is pinned"));
   if (IsBlocked(record) ||

@@ -45,8 +45,8 @@ std::string DescribeFinding(const Finding& found, const std::string& node) {
   }
 }
 
-std::string AdviseOnFinding(const LifecycleTable& table, uint64_t id, const Finding& found,
-                            const std::string& node) {
+std::string AdviseOnFinding(const LifecycleTable& table, const Fleet& fleet, uint64_t id,
+                            const Finding& found, const std::string& node) {
   const stored::VmRecord& vm = table.vm(id);
   const std::string name = absl::StrCat(vm.tenant(), vm.tenant().empty() ? "" : "/", vm.name());
   if (found.kind == Finding::kSeveralCopies) return "shut down all copies but one on their hosts";
@@ -57,7 +57,7 @@ std::string AdviseOnFinding(const LifecycleTable& table, uint64_t id, const Find
   }
   if (found.node != NodeId{vm.node()}) {
     return absl::StrCat("run blixardctl vm migrate ", name, " --to ", node, " --already-done",
-                        table.disks(id).local() ? " --disks-moved" : "");
+                        AreLocal(fleet, table.disks(id)) ? " --disks-moved" : "");
   }
   if (found.kind == Finding::kRunning) {
     return absl::StrCat("run blixardctl ",
@@ -154,7 +154,7 @@ std::string ExplainUnconfirmed(const LifecycleTable& table, const Fleet& fleet, 
                    name_of(NodeId{vm.node()}), ", ", DescribeFinding(found, node),
                    vm.message_node() == vm.node() ? " (" + vm.message() + "); " : "; ");
   if (!table.is_restoring() && found.kind != Finding::kUnreported)
-    return difference + AdviseOnFinding(table, id, found, node);
+    return difference + AdviseOnFinding(table, fleet, id, found, node);
   const NodeId late{table.is_restoring() ? static_cast<uint32_t>(*table.unreported_nodes().begin())
                                          : vm.node()};
   return absl::StrCat(difference, "waiting for node \"", name_of(late),
