@@ -79,6 +79,8 @@ absl::string_view SummaryOf(Problem::Kind kind) {
       return "VMs that should run and do not: ";
     case Problem::MISPLACED_VM:
       return "VMs whose node violates a required constraint: ";
+    case Problem::UNRECOVERABLE_VM:
+      return "VMs that cannot be recovered, because their disks are on a local file system: ";
     case Problem::FAILED_MAINTENANCE:
       return "Nodes that a rolling maintenance has left out of service: ";
     case Problem::FENCE_AWAITS_QUORUM:

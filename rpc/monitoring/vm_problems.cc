@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "rpc/proto/placement.pb.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 
@@ -76,6 +77,21 @@ void AddIfMisplaced(const ClusterState& state, const scheduler::Vm& vm, NeedsByT
            ReadText(state, vm.texts.tenant));
 }
 
+// Shared storage can look like a local file system, and only an operator can tell them apart.
+void AddIfUnrecoverable(const ClusterState& state, const scheduler::Vm& vm, ProblemList& list) {
+  const scheduler::LifecycleTable& table = state.lifecycle();
+  const scheduler::stored::Disks& disks = table.disks(static_cast<uint64_t>(vm.placement.id));
+  const bool has_other_host = table.index().agents + std::ssize(table.index().fenced) > 1;
+  if (!has_other_host || disks.pinned() ||
+      !scheduler::lifecycle::AreUndeclaredLocal(state.ledger().fleet(), disks))
+    return;
+  list.Add(Problem::UNRECOVERABLE_VM, disks.name(),
+           absl::StrCat("if other hosts share the storage of node ", disks.node_name(),
+                        ", declare that with pool set --default-storage; otherwise accept it with "
+                        "vm set --local-disks"),
+           disks.tenant());
+}
+
 std::string DescribeOutage(const ClusterState& state, const scheduler::VmKey& vm) {
   const std::string message = scheduler::lifecycle::FindVmStatus(state, vm).value().message;
   return absl::StrCat("it has not run for ", kMaxStepTime.count(), " minutes",
@@ -117,6 +133,7 @@ size_t VmProblems::Scan(Time now, ProblemList* list) {
       const scheduler::Vm& vm = state.vms().at(slot++);
       CheckRuns(state, vm, now, list);
       if (list != nullptr) AddIfMisplaced(state, vm, decoded, *list);
+      if (list != nullptr) AddIfUnrecoverable(state, vm, *list);
       if (++examined % kVmsPerLock == 0) return false;
     }
     return true;

@@ -1,5 +1,5 @@
-// Compares each VM with what was asked of it: that it runs, and on a node that meets its
-// constraints.
+// Compares each VM with what was asked of it: that it runs, on a node that meets its constraints,
+// and that it can be recovered.
 #ifndef BLIXARD_RPC_MONITORING_VM_PROBLEMS_H_
 #define BLIXARD_RPC_MONITORING_VM_PROBLEMS_H_
 

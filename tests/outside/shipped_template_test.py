@@ -229,6 +229,25 @@ class Scenarios:
         vm.expect_no_loss()
         vm.delete()
 
+    def undeclared_local_disks(self) -> None:
+        shell("blixardctl pool delete shared")
+        db, archive = Vm(self.lab, "db"), Vm(self.lab, "archive")
+        archive.do("stop")
+        db.says("disks: +on a local file system")
+        await_output("cluster problems", r"(?s)cannot be recovered.*: 2\..*db: .*pool set --default-storage")
+        await_output("cluster capacity", "archive +it has local disks")
+        for _ in db, archive:
+            shell(await_output("node drain a --fallback restart", r"local disks.* run (blixardctl .* --eviction stop)"))
+        await_output("node drain a", "succeeded")
+        expect(set(self.lab.placements().values()) == {"a"}, "the VMs must stay with their disks")
+        shell("! blixardctl node remove a --yes; blixardctl node uncordon a")
+        db.expect_no_loss()
+        follow("--default-storage")
+        await_output("cluster problems", "no problems")
+        shell("blixardctl vm migrate archive --to b")
+        db.delete()
+        archive.delete()
+
     def firmware(self) -> None:
         shell("cp /usr/share/seabios/bios-256k.bin /srv/code; truncate -s 128K /srv/vars")
         flash = "<loader type='pflash' readonly='yes'>/srv/code</loader><nvram template='/srv/vars'>{}</nvram></os>"

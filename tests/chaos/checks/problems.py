@@ -9,7 +9,7 @@ UNHEARD = (Kind.AGENT_DOWN, Kind.ISOLATED, Kind.CERTIFICATE_EXPIRED, Kind.CREDEN
 HOST_TROUBLE = (*UNHEARD, Kind.STORAGE_LOST, Kind.TEMPLATES_LOST, Kind.HYPERVISOR_BROKEN, Kind.COPIED)
 # These also name what is running well.
 WARNINGS = ("EXPIRING_CERTIFICATE", "UNABSORBED_LOSS", "MISPLACED_VM", "CONTESTED_NODE", "OVERLOADED_NODE",
-            "UNUSABLE_TEMPLATE")
+            "UNRECOVERABLE_VM", "UNUSABLE_TEMPLATE")
 
 
 def is_named(status: Status, name: str, *kinds: str) -> bool:

@@ -148,6 +148,22 @@ TEST_F(ProblemFinderTest, ScatteredReserveDoesNotAbsorbALargeVm) {
   EXPECT_THAT(List(), IsEmpty());
 }
 
+TEST_F(ProblemFinderTest, LocalFileSystemIsListedUntilItIsDeclared) {
+  AddHostsWithTemplate("a");
+  Boot("found", {.template_name = "t"});
+  Boot("declared", {.template_name = "t", .local_disks = true});
+  Boot("pinned", {.pinned = true, .template_name = "t"});
+  Boot("shared", {.template_name = "t"});
+  for (const std::string vm : {"found", "declared", "pinned", "shared"})
+    hosts["a"].details[VmIdOf({"", vm})].set_on_local_file_system(vm != "shared");
+  Wait(2);
+  EXPECT_THAT(List(), IsEmpty());  // no other host could recover it
+  AddHostsWithTemplate("b");
+  EXPECT_THAT(List(), ElementsAre("UNRECOVERABLE_VM found"));
+  Do(calls::SetPool({.name = "san", .is_default_storage = true}));
+  EXPECT_THAT(List(), IsEmpty());
+}
+
 TEST_F(ProblemFinderTest, LowSpaceIsListedWhileItsHostCanClearIt) {
   AddHostsWithTemplate("abc");
   for (const char* host : {"a", "b"}) hosts.SetLowSpace(host, "almost full");
