@@ -40,7 +40,7 @@ struct Flags {
   uint32_t vcpus = 0;
   std::vector<std::string> cells{};
   std::vector<std::string> gpus{};
-  uint32_t stop_timeout_s = 60;
+  uint32_t stop_timeout_s = kDefaultStopTimeout.count();
   uint32_t program_timeout_s = 300;
   uint32_t stall_timeout_s = 15;
   std::string migration_transport = "tunnel";

@@ -21,7 +21,7 @@ struct EmbeddedAgentOptions {
   std::string migration_address{};
   // Null: the node accepts any template, but no VM with user data.
   Templates* templates = nullptr;
-  absl::Duration stop_timeout = absl::Seconds(60);   // before a guest is killed
+  absl::Duration stop_timeout = absl::FromChrono(kDefaultStopTimeout);  // before a guest is killed
   absl::Duration stall_timeout = absl::Seconds(15);  // before a stalled migration is cancelled
   // Binds the node to this host, so that a second host with its name is refused. Up to 63 of
   // A-Z a-z 0-9 . _ - that survive a reboot and come from the host itself. Empty: any host may

@@ -173,6 +173,7 @@ v1::GuestReport ToProto(const GuestReport& guest) {
       report.set_on_local_file_system(*is_local);
   }
   report.set_exit(static_cast<v1::GuestReport::Exit>(guest.exit));
+  report.set_killed(guest.killed);
   report.set_prepared(guest.prepared);
   report.set_released(guest.released);
   const DiskReport& disks = guest.disks;

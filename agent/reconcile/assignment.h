@@ -3,11 +3,16 @@
 #ifndef BLIXARD_AGENT_RECONCILE_ASSIGNMENT_H_
 #define BLIXARD_AGENT_RECONCILE_ASSIGNMENT_H_
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>
 
 namespace blixard::agent {
+
+// More than the 90 s that systemd gives a service to stop, and well below the five minutes after
+// which the cluster chooses other victims for a preemption, or lists a VM as down.
+inline constexpr std::chrono::seconds kDefaultStopTimeout{120};
 
 enum class VmId : uint64_t {};
 

@@ -148,6 +148,7 @@ void GuestReconciler::NoteDeparture(const Guest& guest) {
 void GuestReconciler::AddStatus(const Guest& guest, GuestReport& report) const {
   report.exit =
       assignment_.is_migrating && guest.has_powered_off ? Exit::kPoweredOff : progress_.exit;
+  report.killed = progress_.kill_at && !progress_.outcome.empty();
   report.prepared = progress_.prepared;
   if (progress_.prepared) report.disks = *progress_.disks;
   report.mac_prefix = guest.mac_prefix;

@@ -19,7 +19,7 @@
 namespace blixard::agent {
 
 struct GuestOptions {
-  Clock::duration stop_timeout = std::chrono::seconds(60);   // before a guest is killed
+  Clock::duration stop_timeout = kDefaultStopTimeout;        // before a guest is killed
   Clock::duration stall_timeout = std::chrono::seconds(15);  // before a transfer is aborted
 };
 

@@ -32,6 +32,7 @@ struct GuestReport {
   bool released = false;
   uint32_t mac_prefix = 0;
   DiskReport disks{};
+  bool killed = false;  // because it did not shut down in time
 
   bool operator==(const GuestReport&) const = default;
 };

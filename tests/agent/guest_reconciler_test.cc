@@ -49,8 +49,28 @@ TEST_F(GuestTest, StopRepeatsItsRequestAndReportsAKill) {
   guest_.Advance(std::chrono::seconds(1));
   EXPECT_EQ(guest_.Settle(Order(kStop, 2)),
             "stopped: the guest was killed, because it did not shut down within 60 s");
+  EXPECT_TRUE(guest_.report().killed);
   EXPECT_EQ(host_.count("Shutdown 1"), 2);
   EXPECT_EQ(host_.state(kVm), GuestState::kStopped);
+}
+
+TEST_F(GuestTest, DefaultTimeoutOutlastsThatOfASystemdService) {
+  host_.Set(kVm, GuestState::kRunning);
+  GuestReconciler guest(host_, host_, {});
+  const auto step_at = [&](int seconds) {
+    return guest
+        .Step(Order(kStop, 2), Clock::time_point(std::chrono::seconds(seconds)),
+              [] { return true; })
+        .report;
+  };
+  EXPECT_EQ(Describe(step_at(0)), "stopping");
+  AwaitCall("Shutdown 1");
+  step_at(119);
+  EXPECT_EQ(host_.count("Kill 1"), 0);
+  host_.Set(kVm, GuestState::kStopped);
+  std::optional<GuestReport> report;
+  ASSERT_TRUE(Eventually([&] { return Describe(report = step_at(119)) == "stopped"; }));
+  EXPECT_FALSE(report.value_or(GuestReport()).killed);
 }
 
 TEST_F(GuestTest, BlockedShutdownDelaysTheReportButNotTheKill) {

@@ -104,4 +104,4 @@ class PoolsTest(ClusterTest):
                                options={"template_name": "debian"})
         self.assertEqual(retry_seconds("debian", pools=claim), 0)
         self.client.delete_vm(name="old")
-        self.assertEqual(retry_seconds("debian", pools=claim), 90)
+        self.assertEqual(retry_seconds("debian", pools=claim), 150)

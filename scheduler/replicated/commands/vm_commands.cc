@@ -81,6 +81,7 @@ Result CheckReachesDisks(const Editor& editor, const PlacedVmRecord& guest) {
 void Reorder(Editor& editor, PlacedVmRecord& guest) {
   stored::VmRecord& record = guest.record;
   record.clear_warning();
+  record.clear_killed();
   record.clear_presumed_ended();
   // A parked VM keeps its order to stop. Its host may be off, and could not confirm a new one.
   if (record.parked() && lifecycle::IsAtRest(record)) {

@@ -1,4 +1,5 @@
 // The history of events.
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
@@ -45,6 +46,30 @@ TEST_F(EventsTest, PlainVmsDryRunsAndRefusedChangesRecordNothing) {
   EXPECT_NE(Try(calls::Stop("v")).code, OutcomeCode::kOk);
   Do(calls::Delete("v"));
   EXPECT_TRUE(table().records().empty());
+}
+
+TEST_F(EventsTest, EachKillIsRecordedOnce) {
+  AddHostsWithTemplate("a");
+  Boot("v", {.template_name = "t"});
+  calls::Body::Report::Guest& report = hosts["a"].details[VmIdOf("v")];
+  const auto count_kills_after = [&](const Call& call) {
+    Do(call);
+    Wait(5);
+    return std::ranges::count_if(EventsOf("v"), [](const std::string& event) {
+      return event.starts_with("KILLED a REQUEST");
+    });
+  };
+  EXPECT_EQ(count_kills_after(calls::Restart("v")), 0);
+  report.set_killed(true);
+  EXPECT_EQ(count_kills_after(calls::Restart("v")), 1);
+  ExpectRunsOnlyOn("v", "a");
+  EXPECT_THAT(Status("v").message, testing::HasSubstr("was killed"));
+  EXPECT_EQ(count_kills_after(calls::Stop("v")), 2);
+  report.mutable_status()->set_boot_log("makes the agent report again");
+  Wait(5);
+  EXPECT_EQ(count_kills_after(calls::Start("v")), 2);
+  EXPECT_EQ(Status("v").message, "");
+  EXPECT_EQ(count_kills_after(calls::Delete("v")), 3);
 }
 
 TEST_F(EventsTest, RecoveryIsRecordedAcrossAnElection) {

@@ -207,6 +207,11 @@ class Editor {
   // The decoded needs of a new VM, with the storage pool that it joins.
   SharedNeeds NeedsInPool(const NewVm& vm) const;
 
+  // A kill is an event that no change of a record shows.
+  void RecordKill(uint64_t id, const stored::VmRecord& vm, absl::string_view message) {
+    recorder_.OnKill(id, vm, message);
+  }
+
   // Updates the preemptible index, if there is one.
   void IndexVm(const PlacedVmRecord& guest) const;
 

@@ -85,6 +85,7 @@ void Reassign(PowerState guest, stored::VmRecord& vm) {
   } else {
     vm.set_observed(guest == PowerState::kDown ? stored::VM_STOPPED : stored::VM_STOPPING);
   }
+  if (vm.observed() == stored::VM_STOPPING) vm.clear_killed();
 }
 
 uint64_t BackoffSeconds(const LifecycleTable& table, uint32_t failures) {
