@@ -167,7 +167,7 @@ class ReadingTest(ClusterTest):
 
     def test_mac_prefix_is_shown_as_in_an_address(self) -> None:
         self.ctl("apply -f -", "mac_prefix: none -> 0a:1b", stdin="settings: {mac_prefix: 0x0a1b}")
-        for text in ("settings:\n  mac_prefix: 0a:1b", self.ctl("export", "mac_prefix: 0x0a1b")):
+        for text in ("settings:\n  mac_prefix: 0a:1b", self.ctl("export", 'mac_prefix: "0a:1b"')):
             self.ctl("diff -f -", stdin=text)
 
 

@@ -40,7 +40,7 @@ const Object& ChildOf(const Object& object, const Field* field, int index) {
 // Only strings and unsigned integers are repeated in the schema.
 std::string TextOf(const Object& object, const Field* field, int index = 0) {
   const auto& of = *object.GetReflection();
-  if (IsMacPrefix(*field)) return fmt::format("{:#06x}", of.GetUInt32(object, field));
+  if (IsMacPrefix(*field)) return FormatMacPrefix(of.GetUInt32(object, field));
   switch (field->cpp_type()) {
     case Field::CPPTYPE_INT32:
       return absl::StrCat(of.GetInt32(object, field));
@@ -72,7 +72,8 @@ Attributes EntriesOf(const Object& object, const Field* map) {
 }
 
 bool IsText(const Field* field) {
-  return field->cpp_type() == Field::CPPTYPE_STRING || field->enum_type() != nullptr;
+  return field->cpp_type() == Field::CPPTYPE_STRING || field->enum_type() != nullptr ||
+         IsMacPrefix(*field);
 }
 
 // Whether a reader that guesses types would take the text for something else. libyaml adds the
@@ -165,10 +166,6 @@ class YamlWriter {
 void AddAttributes(const Object& object, const std::string& prefix, Attributes& attributes) {
   for (const Field* const field : FieldsOf(object)) {
     const std::string path = absl::StrCat(prefix, field->name());
-    if (IsMacPrefix(*field)) {
-      attributes[path] = FormatMacPrefix(object.GetReflection()->GetUInt32(object, field));
-      continue;
-    }
     if (field->is_map()) {
       for (auto& [key, value] : EntriesOf(object, field))
         attributes[absl::StrCat(path, ".", key)] = std::move(value);
