@@ -116,9 +116,11 @@ absl::StatusOr<std::string> DecodeText(const std::string& path, absl::string_vie
   const absl::string_view good = absl::string_view(text).substr(0, text.find('\0'));
   const bool has_nul = good.size() < text.size();
   if (is_valid && !has_nul) return std::move(text);
-  return absl::InvalidArgumentError(absl::StrCat(
-      path, ":", 1 + std::ranges::count(good, '\n'), ": not ", encoding, " text",
-      has_nul ? " (found a NUL byte)" : "", "; save the file as UTF-8 (in Excel: CSV UTF-8)"));
+  return absl::InvalidArgumentError(absl::StrCat(path, ":", 1 + std::ranges::count(good, '\n'),
+                                                 ": not ", encoding, " text",
+                                                 has_nul ? " (found a NUL byte)" : "",
+                                                 "; save the file as UTF-8 (in Excel: CSV UTF-8), "
+                                                 "or retype this line if the others are UTF-8"));
 }
 
 }  // namespace blixard::rpc::traces

@@ -239,8 +239,8 @@ std::vector<Match> MatchNodes(const std::vector<Item>& items, const ClusterView&
 // Proxmox omits the size of a node that is offline, which must not keep it from being cordoned.
 void KeepSizeWhileDown(const v1::Node& node, Item& item) {
   if (item.state == ItemState::kRunning || item.error.empty()) return;
+  item.Warn(absl::StrCat("down and invalid (", item.error, "); kept the recorded size"));
   item.error.clear();
-  item.Warn("down and without a valid size in the file; kept the recorded size");
   item.vcpu_milli = node.capacity().vcpu_milli();
   item.memory_mib = node.capacity().memory_mib();
   item.disk_gib.reset();

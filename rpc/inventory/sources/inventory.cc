@@ -34,6 +34,14 @@ bool IsTotalsRow(const Record& record, const Preset& preset, const Item& item) {
          traces::IsTotal(words.back()) || (words.size() > 1 && SameKey(words.back(), "Ergebnis"));
 }
 
+// Such as "Total,3 hosts,96", which may also be a host in a zone of that name.
+bool MayCountRows(const Record& record, const Item& item) {
+  const absl::string_view word = absl::string_view(item.name).substr(0, item.name.find(' '));
+  return record.is_row && item.node.empty() &&
+         traces::IsTotal(record.value.children.front().text) &&
+         word.find_first_not_of("-0123456789") == absl::string_view::npos;
+}
+
 // Such as "#7" or "#7 left", but not "#10.0.0.7".
 bool StartsWithNumberSign(absl::string_view text) {
   if (!absl::ConsumePrefix(&text, "#")) return false;
@@ -93,6 +101,8 @@ class Collector {
       inventory_.warnings.Add("ignored a totals row", record.where);
       return absl::OkStatus();
     }
+    if (MayCountRows(record, *item))
+      item->Fail("this may be a totals row; delete it, or move the name column to the front");
     if (!item->unit_error.empty())
       return absl::InvalidArgumentError(absl::StrCat(item->where, ": ", item->unit_error));
     for (const Value& member : record.value.children) {

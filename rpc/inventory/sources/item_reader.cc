@@ -73,7 +73,9 @@ class ColumnReader {
   void FailNumber(const Value& value, absl::string_view want) {
     const bool is_ambiguous =
         !traces::ParseBytes(value.text, 1, mark_) && traces::ParseBytes(value.text, 1);
-    FailValue(value, is_ambiguous ? "a number with an unambiguous decimal separator" : want, item_);
+    if (is_ambiguous)
+      want = "a number with an unambiguous decimal separator (remove thousands separators)";
+    FailValue(value, want, item_);
   }
 
   void ReadSizes() {
@@ -176,7 +178,9 @@ class ColumnReader {
 
   void ApplyState(const Value& value) {
     const std::optional<ItemState> state = ParseState(value.text, preset_.kind);
-    if (!state) {
+    if (!state && preset_.kind == ItemKind::kNode && !columns_.state.is_assumed) {
+      Cordon("unknown state " + Quoted(value.text), item_);
+    } else if (!state) {
       item_.Fail(absl::StrCat(value.key, ": unknown state ", Quoted(value.text),
                               "; use e.g. running or stopped, or rename the column"));
     } else if (preset_.kind == ItemKind::kVm) {

@@ -112,6 +112,21 @@ TEST(ColumnsTest, AnUnknownStateFailsItsItem) {
               HasSubstr("unknown state"));
 }
 
+TEST(ColumnsTest, AnUnknownStateInANamedColumnCordonsAHost) {
+  EXPECT_THAT(
+      Items("name,vcpu,memory,phase\na,1,1,Decommissioning\n", {.columns = {"state=phase"}}),
+      ElementsAre("a 1000 1024 - stopped"));
+}
+
+TEST(ColumnsTest, ATotalsRowWithACountIsNoHost) {
+  for (const std::string count : {"2", "3 hosts", "-"}) {
+    EXPECT_THAT(
+        Items("rack,name,vcpu,memory\nr,7,1,1\nSoMa,10.0.0.7,1,1\nTotal," + count + ",2,2\n"),
+        ElementsAre("7 1000 1024 - rack=r", "10.0.0.7 1000 1024 - rack=SoMa",
+                    HasSubstr("may be a totals row")));
+  }
+}
+
 TEST(ColumnsTest, AnUnreadableFlagOrGpuCountFailsItsItem) {
   EXPECT_THAT(Items("name,vcpu,memory,maintenance,gpus\na,1,1,x,\nb,1,1,,2x T4\nc,1,1,no,2\n"),
               ElementsAre(HasSubstr("maintenance: want true or false"),

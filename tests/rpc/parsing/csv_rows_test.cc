@@ -114,7 +114,7 @@ TEST(CsvRowsTest, RejectsWithFileLineAndReason) {
            {"open quote", "name,size\na,\"1\n", ".csv:2: unterminated quoted field"},
            {"byte 0", std::string("name,size\na,1\0,2\n", 17),
             ".csv:2: not UTF-8 text (found a NUL byte); save the file as UTF-8 (in Excel: CSV "
-            "UTF-8)"}}) {
+            "UTF-8), or retype this line if the others are UTF-8"}}) {
     SCOPED_TRACE(c.reason);
     const Read read = ReadAll(CsvFile(c.text));
     EXPECT_EQ(read.status.code(), absl::StatusCode::kInvalidArgument);

@@ -87,7 +87,8 @@ TEST(TextFileTest, OtherEncodingsAreRefusedWithTheLineAndTheRemedy) {
     const absl::Status status = DecodeText("f", c.bytes).status();
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
     EXPECT_EQ(status.message(),
-              c.want + std::string("; save the file as UTF-8 (in Excel: CSV UTF-8)"));
+              c.want + std::string("; save the file as UTF-8 (in Excel: CSV UTF-8), or retype this "
+                                   "line if the others are UTF-8"));
   }
 }
 
