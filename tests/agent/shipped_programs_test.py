@@ -236,7 +236,7 @@ class ShippedProgramsTest(unittest.TestCase):
         def expect_unchanged() -> None:
             self.assertIn("without being rebased", self.call(PREPARE, HAS_RUN="true"))
             self.assertEqual(self.files(), before)
-        for program, fault in (("cp", "exit 1"), ("ln", "exit 1"), ("timeout", "exit 124"),
+        for program, fault in (("cp", "exit 1"), ("ln", "exit 1"), ("timeout", "exit 124"), ("flock", "exit 1"),
                                ("stat", '[ "$1" != -f ] || exec echo 0')):  # no free space
             with self.subTest(program), self.wrapped(program, fault):
                 expect_unchanged()

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# The packaged agent restarts under systemd while the VMs' storage is frozen, hangs or returns errors.
+# The packaged agent restarts under systemd while the VMs' storage is frozen, hangs or returns errors. The shipped
+# prepare program works within the unit's sandbox.
 set -euo pipefail
 [ "${1:-}" = --unshared ] || exec unshare --mount "$0" --unshared
 workspace=$TEST_SRCDIR/$TEST_WORKSPACE
@@ -9,6 +10,7 @@ workspace=$TEST_SRCDIR/$TEST_WORKSPACE
 . "$workspace/tests/outside/machines.sh"
 cd "$TEST_TMPDIR"
 make_debian debian "$(build_package --agent)"
+chroot debian apt-get install --yes --quiet --no-install-recommends qemu-utils genisoimage >apt.log 2>&1
 
 truncate --size 32M disk
 mkfs.ext4 -q disk
@@ -39,6 +41,23 @@ restart() {
   on 1 systemctl is-active blixard-agent
   agent=$(on 1 systemctl show --value --property=MainPID blixard-agent)
 }
+
+on 1 sh -eux <<'TEXT'
+install -d -o blixard-agent -m 2770 /srv/local/vms /srv/local/vms/images
+qemu-img create -f qcow2 /srv/local/vms/images/t.qcow2 1M
+install -D -m 0644 /dev/stdin /run/systemd/system/blixard-agent.service.d/prepare.conf <<'UNIT'
+[Service]
+Environment=VM_DIR=/srv/local/vms BLIXARD_VM_ID=1 BLIXARD_VM_NAME=web BLIXARD_TEMPLATE=t BLIXARD_DISK_GIB=0
+Environment=BLIXARD_HAS_RUN=false BLIXARD_OWNER_ID=00000000000000aa BLIXARD_MAY_CLAIM=false BLIXARD_REPORT_FILE=/dev/null
+ExecStartPre=/usr/share/doc/blixard-agent/examples/cloud-image.prepare
+UNIT
+systemctl daemon-reload
+systemctl restart blixard-agent || { journalctl --lines 20 --unit blixard-agent; exit 1; }
+test -e /srv/local/vms/1.qcow2
+test -g /srv/local/vms/base
+rm -r /run/systemd/system/blixard-agent.service.d
+systemctl daemon-reload
+TEXT
 
 restart "working storage"
 on 1 nsenter --target "$agent" --mount sh -ec 'touch /srv/vms/written; ! touch /mnt/read-only/written'
