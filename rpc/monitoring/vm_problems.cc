@@ -87,7 +87,8 @@ void AddIfUnrecoverable(const ClusterState& state, const scheduler::Vm& vm, Prob
     return;
   list.Add(Problem::UNRECOVERABLE_VM, disks.name(),
            absl::StrCat("if other hosts share the storage of node ", disks.node_name(),
-                        ", declare that with pool set --default-storage; otherwise accept it with "
+                        ", declare that with pool set NAME --nodes SELECTOR --default-storage; "
+                        "otherwise accept it with "
                         "vm set --local-disks"),
            disks.tenant());
 }

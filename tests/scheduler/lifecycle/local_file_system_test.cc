@@ -48,7 +48,7 @@ TEST_F(LocalFileSystemTest, DrainNeitherRestartsItElsewhereNorAdvisesThat) {
   hosts["a"].details[id].mutable_status()->set_migration_blocker("it is not on shared storage");
   Wait(2);
   const uint64_t drain = Do(calls::Drain("a"));
-  ExpectBlocked(drain, "db", "pool set --default-storage");
+  ExpectBlocked(drain, "db", "pool set NAME --nodes SELECTOR --default-storage");
   ExpectBlocked(drain, "db", "--eviction stop");
   DoAndWait(calls::SetEviction("db", stored::EVICTION_RESTART));
   ExpectRunsOnlyOn("db", "a");
@@ -84,7 +84,7 @@ TEST_F(LocalFileSystemTest, RecoveryWaitsUntilTheStorageIsDeclaredShared) {
   BootLocal({.disk_gib = 3});
   const uint64_t recovery = PowerOffAndFence("a");
   Wait(10);
-  ExpectBlocked(recovery, "db", "pool set --default-storage");
+  ExpectBlocked(recovery, "db", "pool set NAME --nodes SELECTOR --default-storage");
   SetPool("north", "north");
   Wait(10);
   ExpectRunsOnlyOn("db", "c");

@@ -144,7 +144,8 @@ bool HasLocalDisks(const LifecycleTable& table, const Fleet& fleet, const VmRef&
 
 std::string ExplainLocalDisks(const Fleet& fleet, const stored::Disks& disks) {
   if (!AreUndeclaredLocal(fleet, disks)) return "it has local disks";
-  return "it has local disks (if they are shared, declare that with pool set --default-storage)";
+  return "it has local disks (if they are shared, declare that with pool set NAME --nodes SELECTOR "
+         "--default-storage)";
 }
 
 void SetDiskHost(const LifecycleTable& table, stored::Disks& disks) {
