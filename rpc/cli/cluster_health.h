@@ -2,10 +2,12 @@
 #ifndef BLIXARD_RPC_CLI_CLUSTER_HEALTH_H_
 #define BLIXARD_RPC_CLI_CLUSTER_HEALTH_H_
 
+#include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "rpc/cli/cluster/cluster_survey.h"
+#include "rpc/cli/cluster_status.h"
 #include "rpc/proto/cluster.pb.h"
 #include "rpc/proto/output.pb.h"
 
@@ -24,6 +26,14 @@ std::vector<std::string> FindTroubles(const v1::ClusterStatus& status);
 // the cluster is unhealthy, peer connection errors.
 v1::ClusterHealth HealthOf(const v1::ClusterStatus& status,
                            const std::vector<v1::ReplicaStatus>& replicas = {});
+
+struct ClusterSurvey {
+  // Those of the endpoints, then those of the other members that responded. If the leader is only
+  // reachable through a follower, its status is derived from its list of members.
+  std::vector<ReplicaAnswer> answers;
+  std::map<uint64_t, std::string> forwarding_errors;  // by the ID of the follower
+  std::vector<std::string> notes;                     // worth knowing, but not problems
+};
 
 // The same for a survey, which adds broken forwarding and denied access.
 v1::ClusterHealth HealthOf(const ClusterSurvey& survey);

@@ -23,6 +23,10 @@ void PrintField(absl::string_view name, const std::vector<std::string>& values) 
   }
 }
 
+void PrintFields(const Fields& fields) {
+  for (const auto& [name, values] : fields.all) PrintField(name, values);
+}
+
 void PrintWarning(absl::string_view warning) {
   std::cerr << "warning: " << EscapeText(warning) << "\n";
 }

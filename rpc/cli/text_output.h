@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "rpc/cli/fields.h"
 #include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
@@ -20,6 +21,7 @@ void PrintLine(absl::string_view line);
 // Prints "name: value" with aligned values, one per line. Prints nothing if there is no value.
 void PrintField(absl::string_view name, const std::string& value);
 void PrintField(absl::string_view name, const std::vector<std::string>& values);
+void PrintFields(const Fields& fields);
 
 // Prints one line to stderr, in every output format.
 void PrintWarning(absl::string_view warning);

@@ -87,10 +87,10 @@ std::string DescribeOvercommit(const v1::Overcommit& overcommit) {
   return absl::StrJoin(ratios, ", ");
 }
 
-void PrintUsage(const v1::Node& node) {
-  PrintField("used", Describe(node.used()));
-  PrintField("NUMA cells", DescribeCells(node));
-  PrintField("GPUs", DescribeGpus(node));
+void AddUsageFields(const v1::Node& node, Fields& fields) {
+  fields.Add("used", Describe(node.used()));
+  fields.Add("NUMA cells", DescribeCells(node));
+  fields.Add("GPUs", DescribeGpus(node));
   std::vector<std::string> others;
   for (const v1::ResourceUsage& other : node.others()) {
     others.push_back(
@@ -102,36 +102,37 @@ void PrintUsage(const v1::Node& node) {
                         "/", each.amounts(cell));
     }
   }
-  PrintField("resources", others);
+  fields.Add("resources", others);
 }
 
-void PrintNode(const v1::GetNodeResponse& response) {
-  const v1::Node& node = response.node();
+Fields FieldsOf(const v1::Node& node) {
+  Fields fields;
   const v1::NodeTraits& traits = node.traits();
-  PrintField("name", node.name());
-  PrintField("id", absl::StrCat(node.node_id()));
-  if (node.version() != 0) PrintField("version", absl::StrCat(node.version()));
-  PrintStatus(node);
-  PrintField("cordoned", traits.cordoned() ? "yes" : "no");
-  PrintField("reserved for", absl::StrJoin(traits.tenants(), ", "));
-  PrintField("labels", FormatLabels(traits.labels()));
+  fields.Add("name", node.name());
+  fields.Add("id", absl::StrCat(node.node_id()));
+  if (node.version() != 0) fields.Add("version", absl::StrCat(node.version()));
+  AddStatusFields(node, fields);
+  fields.Add("cordoned", traits.cordoned() ? "yes" : "no");
+  fields.Add("reserved for", absl::StrJoin(traits.tenants(), ", "));
+  fields.Add("labels", FormatLabels(traits.labels()));
   std::vector<std::string> taints;
   for (const v1::Taint& taint : traits.taints()) taints.push_back(Format(taint));
-  PrintField("taints", taints);
-  PrintField("capacity", DescribeCapacity(node.capacity(), traits));
+  fields.Add("taints", taints);
+  fields.Add("capacity", DescribeCapacity(node.capacity(), traits));
   if (traits.reserved().ByteSizeLong() > 0)
-    PrintField("host reserved", Describe(traits.reserved()));
-  PrintField("overcommit", DescribeOvercommit(traits.overcommit()));
+    fields.Add("host reserved", Describe(traits.reserved()));
+  fields.Add("overcommit", DescribeOvercommit(traits.overcommit()));
   if (node.has_allocatable())
-    PrintField("allocatable", DescribeCapacity(node.allocatable(), traits));
-  PrintUsage(node);
-  PrintField("storage pool", node.default_storage_pool());
-  PrintField("VMs", absl::StrCat(node.vms()));
+    fields.Add("allocatable", DescribeCapacity(node.allocatable(), traits));
+  AddUsageFields(node, fields);
+  fields.Add("storage pool", node.default_storage_pool());
+  fields.Add("VMs", absl::StrCat(node.vms()));
+  return fields;
 }
 
 absl::Status GetNode(const NodeShowFlags& flags, const CommandContext& context) {
   const auto print = [&](const v1::GetNodeResponse& found) {
-    PrintNode(found);
+    PrintFields(FieldsOf(found.node()));
     v1::ListEventsRequest events;
     events.set_consistency(flags.reads.consistency());
     events.set_node(flags.name);

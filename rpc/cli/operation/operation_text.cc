@@ -10,7 +10,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "rpc/cli/placement_words.h"
-#include "rpc/cli/text_output.h"
 
 namespace blixard::rpc {
 namespace {
@@ -50,24 +49,24 @@ std::string DescribeTemplate(const v1::HostStatus::Template& each) {
       each.tenants().empty() ? "" : "; only for ", absl::StrJoin(each.tenants(), ", "));
 }
 
-void PrintCpu(int features) {
+void AddCpuField(int features, Fields& fields) {
   if (features > 0)
-    PrintField("CPU features", fmt::format("{}; --output json lists them", features));
+    fields.Add("CPU features", fmt::format("{}; --output json lists them", features));
 }
 
-void PrintHost(const v1::HostStatus& host) {
-  PrintField("problem", host.problem());
-  PrintField("low space", host.low_space());
+void AddHostFields(const v1::HostStatus& host, Fields& fields) {
+  fields.Add("problem", host.problem());
+  fields.Add("low space", host.low_space());
   std::vector<std::string> lines;
   for (const v1::HostStatus::Template& each : host.templates())
     lines.push_back(DescribeTemplate(each));
   if (host.more_templates()) lines.emplace_back(lines.empty() ? "any" : "and more");
-  PrintField("templates", lines.empty() ? std::vector<std::string>{"none"} : lines);
+  fields.Add("templates", lines.empty() ? std::vector<std::string>{"none"} : lines);
   lines.clear();
   for (const int each : host.capabilities())
     lines.push_back(
         EnumWords(v1::HostStatus::Capability_Name(static_cast<v1::HostStatus::Capability>(each))));
-  PrintField("capabilities", absl::StrJoin(lines, ", "));
+  fields.Add("capabilities", absl::StrJoin(lines, ", "));
 }
 
 // E.g. "7, 9 (blue/db, stopped)". An agent may report only the IDs of those that run.
@@ -171,49 +170,49 @@ std::string DescribeState(const v1::Node& node) {
   return node.status().in_maintenance() ? state + ", in maintenance" : state;
 }
 
-void PrintStatus(const v1::Vm& vm) {
+void AddStatusFields(const v1::Vm& vm, Fields& fields) {
   if (!vm.has_status()) return;
   const v1::VmStatus& status = vm.status();
-  PrintField("state", DescribeState(vm));
+  fields.Add("state", DescribeState(vm));
   if (status.desired() != status.observed()) {
-    PrintField("desired state", EnumWords(v1::VmState_Name(status.desired())));
+    fields.Add("desired state", EnumWords(v1::VmState_Name(status.desired())));
   }
-  PrintField("message", status.message());
-  if (status.failures() > 0) PrintField("failures", absl::StrCat(status.failures()));
-  if (status.operation() != 0) PrintField("operation", absl::StrCat(status.operation()));
-  PrintField("options", DescribeOptions(status));
-  PrintField("template", status.options().template_name());
+  fields.Add("message", status.message());
+  if (status.failures() > 0) fields.Add("failures", absl::StrCat(status.failures()));
+  if (status.operation() != 0) fields.Add("operation", absl::StrCat(status.operation()));
+  fields.Add("options", DescribeOptions(status));
+  fields.Add("template", status.options().template_name());
   if (const auto policy = status.guest_options().restart_policy();
       policy != v1::GuestOptions::ALWAYS)
-    PrintField("restart", policy == v1::GuestOptions::NEVER ? "never" : "on-failure");
-  PrintField("MAC address", status.guest().mac_address());
-  PrintField("IP address", absl::StrJoin(status.guest().ip_addresses(), ", "));
+    fields.Add("restart", policy == v1::GuestOptions::NEVER ? "never" : "on-failure");
+  fields.Add("MAC address", status.guest().mac_address());
+  fields.Add("IP address", absl::StrJoin(status.guest().ip_addresses(), ", "));
   const auto on_node = [&](const std::string& text) {
     return text.empty() ? text : absl::StrCat("on ", vm.node_name(), ": ", text);
   };
-  PrintField("console", on_node(status.guest().console()));
-  PrintField("boot log", on_node(status.guest().boot_log()));
-  PrintField("on its host", status.guest().local_state());
-  PrintField("cannot migrate", status.guest().migration_blocker());
-  PrintCpu(status.cpu_features_size());
+  fields.Add("console", on_node(status.guest().console()));
+  fields.Add("boot log", on_node(status.guest().boot_log()));
+  fields.Add("on its host", status.guest().local_state());
+  fields.Add("cannot migrate", status.guest().migration_blocker());
+  AddCpuField(status.cpu_features_size(), fields);
 }
 
-void PrintStatus(const v1::Node& node) {
+void AddStatusFields(const v1::Node& node, Fields& fields) {
   if (!node.has_status()) return;
   const v1::NodeStatus& status = node.status();
-  PrintField("state", DescribeState(node));
-  PrintField("agent", status.incarnation() == 0
+  fields.Add("state", DescribeState(node));
+  fields.Add("agent", status.incarnation() == 0
                           ? "none"
                           : absl::StrCat("incarnation ", status.incarnation()));
-  PrintField("host", status.host_id());
-  PrintField("refused host", status.refused_host_id());
-  PrintField("fence error", status.fence_error());
-  if (status.fencing_paused()) PrintField("fencing", "paused");
-  PrintField("operations", absl::StrJoin(status.operations(), ", "));
-  if (status.holds() > 0) PrintField("holds", absl::StrCat(status.holds()));
-  PrintField("unknown VMs", DescribeUnknownGuests(status));
-  PrintCpu(status.cpu_features_size());
-  if (status.has_host()) PrintHost(status.host());
+  fields.Add("host", status.host_id());
+  fields.Add("refused host", status.refused_host_id());
+  fields.Add("fence error", status.fence_error());
+  if (status.fencing_paused()) fields.Add("fencing", "paused");
+  fields.Add("operations", absl::StrJoin(status.operations(), ", "));
+  if (status.holds() > 0) fields.Add("holds", absl::StrCat(status.holds()));
+  fields.Add("unknown VMs", DescribeUnknownGuests(status));
+  AddCpuField(status.cpu_features_size(), fields);
+  if (status.has_host()) AddHostFields(status.host(), fields);
 }
 
 }  // namespace blixard::rpc

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "rpc/cli/fields.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/proto/placement.pb.h"
 
@@ -22,8 +23,8 @@ std::string DescribeState(const v1::Vm& vm);
 std::string DescribeState(const v1::Node& node);
 
 // The status lines of `vm get` and `node get`.
-void PrintStatus(const v1::Vm& vm);
-void PrintStatus(const v1::Node& node);
+void AddStatusFields(const v1::Vm& vm, Fields& fields);
+void AddStatusFields(const v1::Node& node, Fields& fields);
 
 }  // namespace blixard::rpc
 
