@@ -4,14 +4,14 @@
 #include <string>
 
 #include "rpc/cli/cluster/cluster_survey.h"
-#include "rpc/cli/cluster_health.h"
-#include "rpc/cli/cluster_status.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/net/host_port.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/status/valid_text.h"
+#include "rpc/wording/cluster_health.h"
+#include "rpc/wording/cluster_status.h"
 
 namespace blixard::rpc {
 namespace {

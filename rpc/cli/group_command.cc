@@ -21,7 +21,6 @@
 #include "rpc/cli/commands.h"
 #include "rpc/cli/extra_writes.h"
 #include "rpc/cli/group_rules.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/listings.h"
 #include "rpc/cli/name_flag.h"
@@ -31,6 +30,7 @@
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/text_table.h"
 #include "rpc/proto/placement.pb.h"
+#include "rpc/wording/label_words.h"
 
 namespace blixard::rpc {
 namespace {

@@ -21,7 +21,6 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/cluster/problems_command.h"
 #include "rpc/cli/commands.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/progress.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/inventory/cluster_view.h"
@@ -33,6 +32,7 @@
 #include "rpc/inventory/sources/inventory.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/status/valid_text.h"
+#include "rpc/wording/placement_words.h"
 #include "scheduler/model/resources.h"
 
 namespace blixard::rpc {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
+#include "rpc/wording/label_words.h"
 
 namespace blixard::rpc {
 

@@ -11,8 +11,8 @@
 #include "rpc/cli/choice_flag.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_table.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

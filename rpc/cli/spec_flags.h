@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/proto/placement.pb.h"
+#include "rpc/wording/label_words.h"
 
 namespace blixard::rpc {
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "rpc/cli/fields.h"
 #include "rpc/status/valid_text.h"
+#include "rpc/wording/fields.h"
 
 namespace blixard::rpc {
 

@@ -6,7 +6,6 @@
 #include "rpc/cli/commands.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/name_flag.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/vm/vm_delete.h"
 #include "rpc/cli/vm/vm_place.h"
@@ -14,6 +13,7 @@
 #include "rpc/cli/vm_flags.h"
 #include "rpc/cli/vm_questions.h"
 #include "rpc/proto/placement.pb.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 

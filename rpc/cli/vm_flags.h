@@ -9,12 +9,12 @@
 
 #include "absl/status/status.h"
 #include "rpc/cli/confirmation.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/spec_flags.h"
 #include "rpc/cli/targets.h"
 #include "rpc/cli/vm/submit_flags.h"
+#include "rpc/wording/label_words.h"
 
 namespace blixard::rpc {
 

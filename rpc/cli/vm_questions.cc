@@ -12,11 +12,11 @@
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/json.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/node/node_show.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/proto/placement.pb.h"
+#include "rpc/wording/label_words.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

@@ -15,14 +15,14 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/json.h"
-#include "rpc/cli/operation/operation_text.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/client/placement_client.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/status/valid_text.h"
+#include "rpc/wording/operation_text.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

@@ -11,12 +11,12 @@
 #include "absl/time/clock.h"
 #include "rpc/cli/apply/batch_sender.h"
 #include "rpc/cli/patching.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/progress.h"
 #include "rpc/client/preconditions.h"
 #include "rpc/inventory/executor.h"
 #include "rpc/inventory/plan/usage.h"
 #include "rpc/status/valid_text.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

@@ -8,9 +8,9 @@
 
 #include "rpc/cli/apply/batch_sender.h"
 #include "rpc/cli/ask.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/client/operations_client.h"
 #include "rpc/inventory/executor.h"
+#include "rpc/wording/placement_words.h"
 #include "scheduler/replicated/format/vm_batch.h"
 
 namespace blixard::rpc {

@@ -8,9 +8,9 @@
 #include <variant>
 
 #include "rpc/cli/apply/file_order.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/client/operations_client.h"
 #include "rpc/inventory/executor.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

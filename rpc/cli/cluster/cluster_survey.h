@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "rpc/cli/cluster_health.h"
 #include "rpc/net/tls.h"
+#include "rpc/wording/cluster_health.h"
 
 namespace blixard::rpc {
 

@@ -13,11 +13,11 @@
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/node/node_show.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/operation/operation_text.h"
 #include "rpc/cli/patching.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/client/preconditions.h"
 #include "rpc/proto/operations.pb.h"
+#include "rpc/wording/operation_text.h"
 
 namespace blixard::rpc {
 namespace {

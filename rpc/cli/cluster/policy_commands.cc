@@ -17,10 +17,10 @@
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/patching.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/net/mac_address.h"
 #include "rpc/proto/operations.pb.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

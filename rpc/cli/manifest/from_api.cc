@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/manifest/objects.h"
+#include "rpc/wording/label_words.h"
 
 namespace blixard::rpc::manifest {
 namespace {

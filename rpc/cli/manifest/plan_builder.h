@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/manifest/apply_plan.h"
+#include "rpc/wording/label_words.h"
 
 namespace blixard::rpc::manifest {
 

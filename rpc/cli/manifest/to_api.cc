@@ -9,11 +9,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/manifest/objects.h"
 #include "rpc/inventory/readers/record.h"
 #include "rpc/parsing/amount.h"
 #include "rpc/status/valid_text.h"
+#include "rpc/wording/label_words.h"
 #include "scheduler/model/node_spec.h"
 #include "scheduler/model/resources.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"

@@ -20,13 +20,13 @@
 #include "rpc/cli/confirmation.h"
 #include "rpc/cli/node/node_show.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/operation/operation_text.h"
 #include "rpc/cli/targets.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/client/membership_client.h"
 #include "rpc/client/preconditions.h"
 #include "rpc/client/vm_name.h"
 #include "rpc/proto/operations.pb.h"
+#include "rpc/wording/operation_text.h"
 
 namespace blixard::rpc {
 namespace {

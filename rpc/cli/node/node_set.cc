@@ -13,7 +13,6 @@
 #include "rpc/cli/commands.h"
 #include "rpc/cli/extra_writes.h"
 #include "rpc/cli/group_rules.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/node/cpu_features.h"
 #include "rpc/cli/node/node_show.h"
@@ -23,6 +22,7 @@
 #include "rpc/cli/targets.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/selector/selector_syntax.h"
+#include "rpc/wording/label_words.h"
 
 namespace blixard::rpc {
 namespace {

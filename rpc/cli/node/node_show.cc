@@ -14,15 +14,15 @@
 #include "absl/strings/str_replace.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/events_command.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/listing_flags.h"
-#include "rpc/cli/operation/operation_text.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/targets.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/text_table.h"
+#include "rpc/wording/label_words.h"
+#include "rpc/wording/operation_text.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

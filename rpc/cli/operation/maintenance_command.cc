@@ -6,13 +6,13 @@
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/node/node_lifecycle.h"
 #include "rpc/cli/node/node_show.h"
 #include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/text_output.h"
+#include "rpc/wording/label_words.h"
 
 namespace blixard::rpc {
 namespace {

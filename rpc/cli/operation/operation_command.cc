@@ -15,12 +15,12 @@
 #include "rpc/cli/commands.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/operation/operation_text.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/text_table.h"
 #include "rpc/cli/vm_flags.h"
 #include "rpc/proto/operations.pb.h"
+#include "rpc/wording/operation_text.h"
 
 namespace blixard::rpc {
 namespace {

@@ -17,10 +17,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "rpc/cli/operation/operation_text.h"
 #include "rpc/cli/progress.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/status/valid_text.h"
+#include "rpc/wording/operation_text.h"
 
 namespace blixard::rpc {
 namespace {

@@ -19,13 +19,13 @@
 #include "rpc/cli/commands.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/operation/operation_text.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/progress.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/proto/operations.pb.h"
+#include "rpc/wording/operation_text.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

@@ -13,9 +13,9 @@
 #include "rpc/cli/confirmation.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/text_table.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

@@ -7,10 +7,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/client/vm_name.h"
 #include "rpc/inventory/plan/usage.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

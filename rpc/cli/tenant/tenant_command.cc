@@ -10,7 +10,6 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/extra_writes.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/patching.h"
@@ -20,6 +19,7 @@
 #include "rpc/client/preconditions.h"
 #include "rpc/parsing/amount.h"
 #include "rpc/proto/placement.pb.h"
+#include "rpc/wording/label_words.h"
 
 namespace blixard::rpc {
 namespace {

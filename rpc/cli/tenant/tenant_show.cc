@@ -12,10 +12,10 @@
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/listings.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/text_table.h"
+#include "rpc/wording/placement_words.h"
 #include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {

@@ -11,9 +11,9 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/parsing/csv_rows.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

@@ -5,11 +5,11 @@
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/node/node_show.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/vm/vm_show.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/proto/placement.pb.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

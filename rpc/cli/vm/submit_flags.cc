@@ -9,8 +9,8 @@
 #include "absl/time/clock.h"
 #include "rpc/cli/choice_flag.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/proto/operations.pb.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

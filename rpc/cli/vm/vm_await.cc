@@ -10,12 +10,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
-#include "rpc/cli/operation/operation_text.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/vm/vm_show.h"
 #include "rpc/cli/vm_flags.h"
 #include "rpc/status/valid_text.h"
+#include "rpc/wording/operation_text.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

@@ -8,11 +8,11 @@
 #include "absl/status/statusor.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/vm/vm_show.h"
 #include "rpc/client/preconditions.h"
 #include "rpc/proto/operations.pb.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

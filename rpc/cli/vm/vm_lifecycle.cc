@@ -12,13 +12,13 @@
 #include "rpc/cli/cluster/problems_command.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/operation/operation_runner.h"
-#include "rpc/cli/operation/operation_text.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_table.h"
 #include "rpc/cli/vm/vm_show.h"
 #include "rpc/cli/vm_flags.h"
 #include "rpc/client/preconditions.h"
 #include "rpc/proto/operations.pb.h"
+#include "rpc/wording/operation_text.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

@@ -16,14 +16,14 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/cluster/problems_command.h"
 #include "rpc/cli/group_rules.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/vm/submit_flags.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/status/valid_text.h"
+#include "rpc/wording/label_words.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

@@ -14,11 +14,9 @@
 #include "rpc/cli/extra_writes.h"
 #include "rpc/cli/group_rules.h"
 #include "rpc/cli/json.h"
-#include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/node/cpu_features.h"
 #include "rpc/cli/patching.h"
-#include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/spec_flags.h"
 #include "rpc/cli/text_output.h"
@@ -28,6 +26,8 @@
 #include "rpc/client/disk_text.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/proto/placement.pb.h"
+#include "rpc/wording/label_words.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

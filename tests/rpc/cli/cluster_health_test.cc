@@ -1,11 +1,11 @@
-#include "rpc/cli/cluster_health.h"
+#include "rpc/wording/cluster_health.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "rpc/cli/cluster/failure_tolerance.h"
+#include "rpc/wording/failure_tolerance.h"
 
 namespace blixard::rpc {
 namespace {

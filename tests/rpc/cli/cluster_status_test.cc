@@ -1,4 +1,4 @@
-#include "rpc/cli/cluster_status.h"
+#include "rpc/wording/cluster_status.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

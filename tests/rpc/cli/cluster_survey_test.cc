@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "rpc/cli/cluster_health.h"
 #include "rpc/daemon/reserved_port.h"
 #include "rpc/proto/membership.pb.h"
 #include "rpc/server/grpc_server.h"
+#include "rpc/wording/cluster_health.h"
 
 namespace blixard::rpc {
 namespace {

@@ -1,12 +1,12 @@
 // Text forms of operations, their steps, and the states of VMs and nodes.
-#ifndef BLIXARD_RPC_CLI_OPERATION_OPERATION_TEXT_H_
-#define BLIXARD_RPC_CLI_OPERATION_OPERATION_TEXT_H_
+#ifndef BLIXARD_RPC_WORDING_OPERATION_TEXT_H_
+#define BLIXARD_RPC_WORDING_OPERATION_TEXT_H_
 
 #include <string>
 
-#include "rpc/cli/fields.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/proto/placement.pb.h"
+#include "rpc/wording/fields.h"
 
 namespace blixard::rpc {
 
@@ -28,4 +28,4 @@ void AddStatusFields(const v1::Node& node, Fields& fields);
 
 }  // namespace blixard::rpc
 
-#endif  // BLIXARD_RPC_CLI_OPERATION_OPERATION_TEXT_H_
+#endif  // BLIXARD_RPC_WORDING_OPERATION_TEXT_H_

@@ -1,4 +1,4 @@
-#include "rpc/cli/cluster_status.h"
+#include "rpc/wording/cluster_status.h"
 
 #include <fmt/format.h>
 
@@ -6,8 +6,8 @@
 #include <tuple>
 
 #include "absl/strings/ascii.h"
-#include "rpc/cli/cluster_health.h"
 #include "rpc/client/state_differences.h"
+#include "rpc/wording/cluster_health.h"
 
 namespace blixard::rpc {
 namespace {

@@ -1,6 +1,6 @@
 // How many voters can fail without stopping writes.
-#ifndef BLIXARD_RPC_CLI_CLUSTER_FAILURE_TOLERANCE_H_
-#define BLIXARD_RPC_CLI_CLUSTER_FAILURE_TOLERANCE_H_
+#ifndef BLIXARD_RPC_WORDING_FAILURE_TOLERANCE_H_
+#define BLIXARD_RPC_WORDING_FAILURE_TOLERANCE_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -19,4 +19,4 @@ uint32_t ComputeFailureTolerance(const std::set<uint64_t>& working, size_t quoru
 
 }  // namespace blixard::rpc
 
-#endif  // BLIXARD_RPC_CLI_CLUSTER_FAILURE_TOLERANCE_H_
+#endif  // BLIXARD_RPC_WORDING_FAILURE_TOLERANCE_H_

@@ -1,6 +1,6 @@
 // What the service says of nodes and VMs, as a person reads it.
-#ifndef BLIXARD_RPC_CLI_PLACEMENT_WORDS_H_
-#define BLIXARD_RPC_CLI_PLACEMENT_WORDS_H_
+#ifndef BLIXARD_RPC_WORDING_PLACEMENT_WORDS_H_
+#define BLIXARD_RPC_WORDING_PLACEMENT_WORDS_H_
 
 #include <google/protobuf/repeated_field.h>
 
@@ -48,4 +48,4 @@ inline std::string FormatGib(uint64_t mib) { return FormatAmount(mib, 1024); }
 
 }  // namespace blixard::rpc
 
-#endif  // BLIXARD_RPC_CLI_PLACEMENT_WORDS_H_
+#endif  // BLIXARD_RPC_WORDING_PLACEMENT_WORDS_H_

@@ -1,4 +1,4 @@
-#include "rpc/cli/cluster/failure_tolerance.h"
+#include "rpc/wording/failure_tolerance.h"
 
 #include <algorithm>
 #include <bit>

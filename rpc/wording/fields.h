@@ -1,6 +1,6 @@
 // The named lines that describe one object.
-#ifndef BLIXARD_RPC_CLI_FIELDS_H_
-#define BLIXARD_RPC_CLI_FIELDS_H_
+#ifndef BLIXARD_RPC_WORDING_FIELDS_H_
+#define BLIXARD_RPC_WORDING_FIELDS_H_
 
 #include <string>
 #include <utility>
@@ -22,4 +22,4 @@ struct Fields {
 
 }  // namespace blixard::rpc
 
-#endif  // BLIXARD_RPC_CLI_FIELDS_H_
+#endif  // BLIXARD_RPC_WORDING_FIELDS_H_

@@ -1,4 +1,4 @@
-#include "rpc/cli/cluster_health.h"
+#include "rpc/wording/cluster_health.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include "absl/time/time.h"
 #include "raft/core/node_status.h"
 #include "raft/core/types.h"
-#include "rpc/cli/cluster/failure_tolerance.h"
+#include "rpc/wording/failure_tolerance.h"
 
 namespace blixard::rpc {
 namespace {

@@ -1,6 +1,6 @@
 // What blixardctl cluster status prints.
-#ifndef BLIXARD_RPC_CLI_CLUSTER_STATUS_H_
-#define BLIXARD_RPC_CLI_CLUSTER_STATUS_H_
+#ifndef BLIXARD_RPC_WORDING_CLUSTER_STATUS_H_
+#define BLIXARD_RPC_WORDING_CLUSTER_STATUS_H_
 
 #include <string>
 #include <vector>
@@ -28,4 +28,4 @@ std::string Format(const v1::ClusterStatus& status);
 
 }  // namespace blixard::rpc
 
-#endif  // BLIXARD_RPC_CLI_CLUSTER_STATUS_H_
+#endif  // BLIXARD_RPC_WORDING_CLUSTER_STATUS_H_

@@ -1,4 +1,4 @@
-#include "rpc/cli/label_words.h"
+#include "rpc/wording/label_words.h"
 
 #include <cstdint>
 #include <map>

@@ -1,7 +1,7 @@
 // Converts labels, selectors, taints and amounts between command-line syntax and API messages.
 // selector_syntax.h has the grammar. All errors are kInvalidArgument and quote the input.
-#ifndef BLIXARD_RPC_CLI_LABEL_WORDS_H_
-#define BLIXARD_RPC_CLI_LABEL_WORDS_H_
+#ifndef BLIXARD_RPC_WORDING_LABEL_WORDS_H_
+#define BLIXARD_RPC_WORDING_LABEL_WORDS_H_
 
 #include <google/protobuf/map.h>
 #include <google/protobuf/repeated_field.h>
@@ -64,4 +64,4 @@ std::string Format(const v1::Toleration& toleration);
 
 }  // namespace blixard::rpc
 
-#endif  // BLIXARD_RPC_CLI_LABEL_WORDS_H_
+#endif  // BLIXARD_RPC_WORDING_LABEL_WORDS_H_

@@ -1,15 +1,15 @@
 // What in a cluster needs a person.
-#ifndef BLIXARD_RPC_CLI_CLUSTER_HEALTH_H_
-#define BLIXARD_RPC_CLI_CLUSTER_HEALTH_H_
+#ifndef BLIXARD_RPC_WORDING_CLUSTER_HEALTH_H_
+#define BLIXARD_RPC_WORDING_CLUSTER_HEALTH_H_
 
 #include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
 
-#include "rpc/cli/cluster_status.h"
 #include "rpc/proto/cluster.pb.h"
 #include "rpc/proto/output.pb.h"
+#include "rpc/wording/cluster_status.h"
 
 namespace blixard::rpc {
 
@@ -45,4 +45,4 @@ std::string Format(const v1::ClusterHealth& health);
 
 }  // namespace blixard::rpc
 
-#endif  // BLIXARD_RPC_CLI_CLUSTER_HEALTH_H_
+#endif  // BLIXARD_RPC_WORDING_CLUSTER_HEALTH_H_

@@ -1,4 +1,4 @@
-#include "rpc/cli/operation/operation_text.h"
+#include "rpc/wording/operation_text.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "rpc/cli/placement_words.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

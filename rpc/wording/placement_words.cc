@@ -1,4 +1,4 @@
-#include "rpc/cli/placement_words.h"
+#include "rpc/wording/placement_words.h"
 
 #include <fmt/format.h>
 
