@@ -15,7 +15,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
@@ -31,6 +30,7 @@
 #include "rpc/cli/text_table.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/wording/label_words.h"
+#include "rpc/wording/object_text.h"
 
 namespace blixard::rpc {
 namespace {
@@ -151,22 +151,13 @@ absl::Status Set(const GroupFlags& flags, const CommandContext& context) {
 
 TextTable TabulateGroups(const v1::ListGroupsResponse& all,
                          const v1::ListPoliciesResponse& policies) {
-  std::map<std::string, std::string> budgets;
-  for (const v1::DisruptionBudget& budget : policies.budgets()) {
-    budgets[GroupName(budget.tenant(), budget.group())] =
-        absl::StrCat("; max unavailable ", budget.max_unavailable());
-  }
+  std::map<std::string, std::optional<uint32_t>> budgets;
+  for (const v1::DisruptionBudget& budget : policies.budgets())
+    budgets[GroupName(budget.tenant(), budget.group())] = budget.max_unavailable();
   TextTable table({"name", ">members", "rules"});
   for (const v1::Group& group : all.groups()) {
-    std::string rules = absl::StrJoin(
-        group.rules(), ", ",
-        [](std::string* text, const v1::GroupRule& rule) { *text += DescribeRule(rule); });
-    rules += budgets[GroupName(group.tenant(), group.name())];
-    if (group.violated_rules() > 0) {
-      rules +=
-          fmt::format("; {} violated, see blixardctl group violations", group.violated_rules());
-    }
-    table.Add({GroupName(group.tenant(), group.name()), absl::StrCat(group.members()), rules});
+    const std::string name = GroupName(group.tenant(), group.name());
+    table.Add({name, absl::StrCat(group.members()), SummarizeGroup(group, budgets[name])});
   }
   return table;
 }

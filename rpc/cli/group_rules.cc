@@ -6,23 +6,10 @@
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/text_output.h"
+#include "rpc/wording/object_text.h"
 #include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
-
-std::string GroupName(const std::string& tenant, const std::string& name) {
-  return tenant.empty() ? name : absl::StrCat(tenant, "/", name);
-}
-
-std::string DescribeRule(const v1::GroupRule& rule) {
-  const char* const kind = rule.kind() == v1::GroupRule::TOGETHER ? "affinity"
-                           : rule.kind() == v1::GroupRule::APART  ? "anti-affinity"
-                                                                  : "spread";
-  std::string text = absl::StrCat(kind, " by ", rule.key().empty() ? kNodeKey : rule.key());
-  if (rule.max_skew() > 1) absl::StrAppend(&text, ":", rule.max_skew());
-  if (rule.preferred()) absl::StrAppend(&text, " (preferred)");
-  return text;
-}
 
 std::string DescribeViolation(const v1::Violation& violation) {
   const auto append = [](std::string* text, const v1::DomainMembers& domain) {

@@ -1,4 +1,4 @@
-// Describes group rules, and finds and reports their violations.
+// Finds and reports the violations of group rules.
 #ifndef BLIXARD_RPC_CLI_GROUP_RULES_H_
 #define BLIXARD_RPC_CLI_GROUP_RULES_H_
 
@@ -10,15 +10,6 @@
 #include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
-
-// The topology key that makes each node a domain. The API uses an empty key.
-inline constexpr char kNodeKey[] = "node";
-
-// "blue/db", or "db" for a shared group.
-std::string GroupName(const std::string& tenant, const std::string& name);
-
-// "spread by zone:2 (preferred)".
-std::string DescribeRule(const v1::GroupRule& rule);
 
 // "group db violates anti-affinity by zone: 2 members in north".
 std::string DescribeViolation(const v1::Violation& violation);

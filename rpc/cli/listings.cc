@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
-#include "rpc/cli/group_rules.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/operation/operation_runner.h"
+#include "rpc/wording/object_text.h"
 
 namespace blixard::rpc {
 

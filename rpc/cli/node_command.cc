@@ -16,6 +16,7 @@
 #include "rpc/cli/targets.h"
 #include "rpc/client/preconditions.h"
 #include "rpc/proto/placement.pb.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {

@@ -39,11 +39,6 @@ std::string FlagName(const ResourceFlags& flags, const char* resource) {
 
 }  // namespace
 
-std::string Describe(const v1::Resources& resources) {
-  return fmt::format("{} vCPU, {} GiB memory, {} GiB disk", resources.vcpu_milli() / 1000.0,
-                     resources.memory_mib() / 1024.0, resources.disk_gib());
-}
-
 v1::Resources Patched(v1::Resources resources, const v1::ResourcesPatch& patch) {
   if (patch.has_vcpu_milli()) resources.set_vcpu_milli(patch.vcpu_milli());
   if (patch.has_memory_mib()) resources.set_memory_mib(patch.memory_mib());

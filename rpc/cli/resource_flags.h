@@ -12,9 +12,6 @@
 
 namespace blixard::rpc {
 
-// As "2 vCPU, 4 GiB memory, 0 GiB disk".
-std::string Describe(const v1::Resources& resources);
-
 // Returns `resources` with the amounts that `patch` sets.
 v1::Resources Patched(v1::Resources resources, const v1::ResourcesPatch& patch);
 

@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
-#include "rpc/cli/group_rules.h"
 #include "rpc/cli/listing_flags.h"
 #include "rpc/cli/listings.h"
 #include "rpc/cli/name_flag.h"
@@ -21,6 +20,7 @@
 #include "rpc/client/preconditions.h"
 #include "rpc/client/vm_name.h"
 #include "rpc/proto/output.pb.h"
+#include "rpc/wording/object_text.h"
 
 namespace blixard::rpc {
 namespace {

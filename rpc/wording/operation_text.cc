@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <vector>
 
@@ -139,6 +140,19 @@ std::string DescribeStep(const v1::Step& step) {
   if (step.awaits_owner())
     absl::StrAppend(&text, " (generation ", step.generation(), ", awaits confirmation)");
   return text;
+}
+
+bool HoldsUpRecovery(const v1::Operation& operation, const StepList& steps) {
+  return operation.kind() == v1::Operation::RECOVER &&
+         std::ranges::any_of(steps, [](const v1::Step& step) {
+           return step.awaits_owner() && step.kind() == v1::Step::MIGRATE;
+         });
+}
+
+const char* AdviseOwner(const v1::Operation& operation, const StepList& steps) {
+  if (operation.state() == v1::Operation::CANCELLING || HoldsUpRecovery(operation, steps))
+    return "Run blixardctl vm abort NAME for each VM that stayed, and vm confirm NAME if it moved.";
+  return "Carry out each step that awaits confirmation, then run blixardctl vm confirm NAME.";
 }
 
 std::string DescribeState(const v1::Vm& vm) {

@@ -18,6 +18,12 @@ std::string DescribeProgress(const v1::Operation& operation);
 std::string DescribeStep(const v1::Step& step);
 std::string DescribePhase(const v1::Maintenance::Node& node);
 
+using StepList = google::protobuf::RepeatedPtrField<v1::Step>;
+// An owner has to settle a migration before the recovery of its VM can go on.
+bool HoldsUpRecovery(const v1::Operation& operation, const StepList& steps);
+// What to do about the steps that await confirmation.
+const char* AdviseOwner(const v1::Operation& operation, const StepList& steps);
+
 // "migrating to n2" or "silent". Empty if the server sent no status.
 std::string DescribeState(const v1::Vm& vm);
 std::string DescribeState(const v1::Node& node);

@@ -83,6 +83,11 @@ std::string DescribeNoFit(const v1::NoFit& no_fit) {
   return fmt::format("0 of {} nodes fit: {}", no_fit.nodes(), absl::StrJoin(reasons, ", "));
 }
 
+std::string Describe(const v1::Resources& resources) {
+  return fmt::format("{} vCPU, {} GiB memory, {} GiB disk", resources.vcpu_milli() / 1000.0,
+                     resources.memory_mib() / 1024.0, resources.disk_gib());
+}
+
 std::string DescribeIndexes(absl::string_view noun,
                             const google::protobuf::RepeatedField<uint32_t>& indexes) {
   return absl::StrCat(noun, indexes.size() == 1 ? " " : "s ", absl::StrJoin(indexes, ","));

@@ -27,6 +27,9 @@ std::string DescribeReasons(const v1::NoFit& no_fit);
 // "0 of 3 nodes fit: cordoned (1), insufficient vCPU (2)".
 std::string DescribeNoFit(const v1::NoFit& no_fit);
 
+// As "2 vCPU, 4 GiB memory, 0 GiB disk".
+std::string Describe(const v1::Resources& resources);
+
 // "GPU 2" or "GPUs 0,1".
 std::string DescribeIndexes(absl::string_view noun,
                             const google::protobuf::RepeatedField<uint32_t>& indexes);

@@ -12,20 +12,18 @@
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
-#include "rpc/cli/group_rules.h"
 #include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/client/vm_name.h"
+#include "rpc/wording/object_text.h"
 
 namespace blixard::rpc {
 namespace {
 
 std::string DescribeSubject(v1::Problem::Kind kind, const v1::Problem::Subject& subject) {
-  const bool is_vm = v1::Problem::Kind_Name(kind).ends_with("_VM");
-  return absl::StrCat(is_vm ? VmName(subject.tenant(), subject.name())
-                            : GroupName(subject.tenant(), subject.name()),
-                      subject.message().empty() ? "" : ": ", subject.message());
+  return absl::StrCat(NameSubject(kind, subject), subject.message().empty() ? "" : ": ",
+                      subject.message());
 }
 
 void PrintProblem(const char* prefix, const v1::Problem& problem) {

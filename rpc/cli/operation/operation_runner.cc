@@ -63,14 +63,6 @@ bool IsStuck(const v1::OperationResponse& response) {
                      [](const v1::Step& step) { return step.queued(); });
 }
 
-// An owner has to settle a migration before the recovery of its VM can go on.
-bool HoldsUpRecovery(const v1::OperationResponse& response) {
-  return DecidingOperation(response).kind() == v1::Operation::RECOVER &&
-         std::ranges::any_of(response.steps(), [](const v1::Step& step) {
-           return step.awaits_owner() && step.kind() == v1::Step::MIGRATE;
-         });
-}
-
 // Adds the steps of `operation`, or of any if that is 0, that `is_wanted` accepts.
 absl::Status AddSteps(const CommandContext& context, uint64_t operation,
                       absl::FunctionRef<bool(const v1::Step&)> is_wanted,
@@ -246,7 +238,7 @@ absl::Status FollowOperation(const CommandContext& context, const RunFlags& flag
     const v1::Operation& operation = DecidingOperation(response);
     if (IsFinished(operation)) return ResultOf(operation);
     if (until != Until::kFinished && !flags.auto_confirm && AwaitsOwner(response)) {
-      return until == Until::kHandedOver && !HoldsUpRecovery(response)
+      return until == Until::kHandedOver && !HoldsUpRecovery(operation, response.steps())
                  ? absl::OkStatus()
                  : UnfinishedError(operation, "awaits confirmation");
     }
@@ -290,13 +282,7 @@ void PrintResult(const RunFlags& flags, const std::string& done,
   for (const v1::Step& step : response.steps()) PrintLine("  " + DescribeStep(step));
   if (response.omitted_steps() > 0)
     PrintLine(fmt::format("  and {} more", response.omitted_steps()));
-  if (!AwaitsOwner(response)) return;
-  if (response.operation().state() == v1::Operation::CANCELLING || HoldsUpRecovery(response)) {
-    PrintLine(
-        "Run blixardctl vm abort NAME for each VM that stayed, and vm confirm NAME if it moved.");
-  } else {
-    PrintLine("Carry out each step that awaits confirmation, then run blixardctl vm confirm NAME.");
-  }
+  if (AwaitsOwner(response)) PrintLine(AdviseOwner(DecidingOperation(response), response.steps()));
 }
 
 absl::Status FinishWrite(const CommandContext& context, const RunFlags& flags, Until until,

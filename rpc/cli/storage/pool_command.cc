@@ -12,7 +12,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/cluster/problems_command.h"
 #include "rpc/cli/commands.h"
@@ -27,6 +26,7 @@
 #include "rpc/cli/text_table.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/wording/label_words.h"
+#include "rpc/wording/object_text.h"
 #include "rpc/wording/placement_words.h"
 #include "scheduler/model/pool_spec.h"
 
@@ -75,17 +75,6 @@ absl::Status DeletePool(const PoolFlags& flags, const CommandContext& context) {
 absl::StatusOr<v1::ListPoolsResponse> FindPools(const PoolFlags& flags,
                                                 const CommandContext& context) {
   return ListAllPools(context, flags.name, flags.reads.consistency());
-}
-
-std::string SummarizePool(const v1::Pool& pool) {
-  std::vector<std::string> selector;
-  for (const v1::LabelExpression& each : pool.selector()) selector.push_back(Format(each));
-  std::string text = selector.empty() ? "all nodes" : absl::StrJoin(selector, ",");
-  if (pool.default_storage()) text += "; default storage";
-  if (pool.has_capacity() && pool.allocatable() != pool.capacity())
-    text += fmt::format("; capacity {} x{}", pool.capacity(), FormatMilli(pool.overcommit()));
-  if (pool.has_capacity() && pool.used() > pool.allocatable()) text += "; overfull";
-  return text;
 }
 
 TextTable TabulatePools(const v1::ListPoolsResponse& all) {

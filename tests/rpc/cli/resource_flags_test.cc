@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/status/status.h"
+#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 namespace {
