@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <numeric>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -22,6 +22,7 @@
 #include "rpc/net/host_port.h"
 #include "rpc/operations/load_calls.h"
 #include "rpc/status/valid_text.h"
+#include "rpc/wording/object_text.h"
 
 namespace blixard::dashboard {
 namespace {
@@ -43,7 +44,7 @@ constexpr std::array<std::pair<absl::string_view, Listing*>, 12> kListings = {{
     {"operations", ListOperations},
     {"history", ListHistory},
     {"events", ListEvents},
-    {"migrations", ListMigrations},
+    {"steps", ListSteps},
     {"tenants", ListTenants},
     {"groups", ListGroups},
     {"pools", ListPools},
@@ -72,12 +73,27 @@ rpc::HttpAnswer ErrorAnswer(const absl::Status& error) {
           .text = rpc::EscapeText(rpc::TruncateMessage(error.message())) + "\n"};
 }
 
-void AddProblems(const v1::ListProblemsResponse& found, Overview& overview) {
-  constexpr int kShownSubjects = 5;
-  for (const v1::Problem& problem : found.problems()) {
-    auto& subjects = *(*overview.add_cluster_problems() = problem).mutable_subjects();
-    subjects.erase(subjects.begin() + std::min(subjects.size(), kShownSubjects), subjects.end());
+// The view that shows the subject, or none.
+const char* ViewOf(const scheduler::ClusterState& state, v1::Problem::Kind kind,
+                   const v1::Problem::Subject& subject) {
+  const std::string& name = v1::Problem::Kind_Name(kind);
+  if (name.ends_with("_VM")) return "vm";
+  if (name.ends_with("_GROUP")) return "groups";
+  if (name.ends_with("_POOL")) return "pools";
+  if (name.ends_with("_OPERATION")) return "activity";
+  return state.ledger().fleet().Find(subject.name()) != scheduler::kNoNode ? "node" : "";
+}
+
+void CopyProblem(const scheduler::ClusterState& state, const v1::Problem& found, Problem& problem) {
+  constexpr int kShownSubjects = 10;
+  problem.set_summary(found.summary());
+  for (const v1::Problem::Subject& each : std::views::take(found.subjects(), kShownSubjects)) {
+    Problem::Subject& subject = *problem.add_subjects();
+    *subject.mutable_object() = each;
+    subject.set_name(rpc::NameSubject(found.kind(), each));
+    subject.set_view(ViewOf(state, found.kind(), each));
   }
+  if (!found.subjects().empty()) problem.set_more(found.count() - problem.subjects_size());
 }
 
 }  // namespace
@@ -131,8 +147,9 @@ absl::Status Dashboard::Run(absl::string_view query, const Parameters& parameter
   for (const auto& [name, listing] : kListings) {
     if (name == query) return listing(machine_, parameters, response);
   }
-  if (query == "map") return ShowHeatMap(machine_, ChooseSummary(parameters), parameters, response);
-  if (query == "overview") {
+  if (query == "map") {
+    ShowHeatMap(machine_, ChooseSummary(parameters), parameters, response);
+  } else if (query == "overview") {
     ShowOverview(*response.mutable_overview());
   } else if (query == "memory") {
     memory_.Show(*response.mutable_memory());
@@ -145,14 +162,17 @@ absl::Status Dashboard::Run(absl::string_view query, const Parameters& parameter
 void Dashboard::ShowOverview(Overview& overview) {
   history_.Show(Clock::now(), overview);
   RecentSummary({}).totals.CopyTo(*overview.mutable_usage());
+  const auto found = problems_.Find();
   machine_.Read([&](const scheduler::ClusterState& state, raft::LogIndex) {
     const rpc::OperationCounts counts = rpc::CountOperations(state);
     overview.set_vms(state.vm_count());
     overview.set_pending_vms(counts.pending_vms);
     overview.set_operations(state.lifecycle().index().active.size());
-    overview.set_migrations(counts.migrations);
+    for (const v1::Problem& each : found->problems())
+      CopyProblem(state, each, *overview.add_problems());
+    for (const v1::Problem& each : found->notices())
+      CopyProblem(state, each, *overview.add_notices());
   });
-  AddProblems(*problems_.Find(), overview);
 }
 
 void Dashboard::AddLoad(Response& response) const {
@@ -173,13 +193,12 @@ void Dashboard::AddLoad(Response& response) const {
   }
   const scheduler::LoadStore& loads = options_.balancer->loads();
   machine_.Read([&](const scheduler::ClusterState& state, raft::LogIndex) {
-    for (const v1::Node& node : response.nodes()) {
-      const scheduler::NodeId id = state.ledger().fleet().Find(node.name());
-      *response.add_node_loads() =
-          id == scheduler::kNoNode ? v1::NodeLoad() : rpc::DescribeNodeLoad(state, loads, id);
+    for (Node& node : *response.mutable_nodes()) {
+      const scheduler::NodeId id = state.ledger().fleet().Find(node.object().name());
+      if (id != scheduler::kNoNode) *node.mutable_load() = rpc::DescribeNodeLoad(state, loads, id);
     }
-    for (const v1::Vm& vm : response.vms())
-      *response.add_vm_loads() = rpc::DescribeVmLoad(state, loads, scheduler::VmId{vm.vm_id()});
+    for (Vm& vm : *response.mutable_vms())
+      *vm.mutable_load() = rpc::DescribeVmLoad(state, loads, scheduler::VmId{vm.object().vm_id()});
   });
 }
 

@@ -2,13 +2,15 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
+#include "rpc/dashboard/state_scan.h"
 #include "rpc/status/valid_text.h"
 
 namespace blixard::dashboard {
@@ -16,24 +18,26 @@ namespace {
 
 using RackEntry = decltype(FleetSummary::racks)::value_type;
 
-// Returns the items of the page that starts at `first`, and links to the next page.
-template <class T>
-absl::Span<const T> PageOf(const std::vector<T>& items, uint64_t first, Response& response) {
-  const size_t begin = std::min<uint64_t>(first, items.size());
-  if (items.size() - begin > kMaxTiles) response.set_next_page(absl::StrCat(begin + kMaxTiles));
-  return absl::MakeConstSpan(items).subspan(begin, kMaxTiles);
+constexpr PageOptions kTileOrder = {.rows = kMaxTiles, .is_natural = true};
+
+// Orders by zone, then by rack, then by node.
+std::string PathOf(const RackEntry& rack, absl::string_view node = "") {
+  return absl::StrCat(rack.first.first, "\1", rack.first.second, "\1", node);
 }
 
-void AddRackTiles(absl::Span<const RackEntry* const> racks, HeatMap& map) {
+void AddRackTiles(absl::Span<const RackEntry* const> racks, PageFinder& page, Response& response) {
+  for (size_t i = 0; i < racks.size(); ++i) page.Offer({.text = PathOf(*racks[i]), .index = i});
+  HeatMap& map = *response.mutable_heat_map();
   const std::string* zone = nullptr;
-  for (const RackEntry* rack : racks) {
-    if (zone == nullptr || *zone != rack->first.first) {
-      zone = &rack->first.first;
+  for (const RowKey& key : page.Finish(response)) {
+    const RackEntry& rack = *racks[key.index];
+    if (zone == nullptr || *zone != rack.first.first) {
+      zone = &rack.first.first;
       map.add_sections()->set_zone(rpc::ValidText(*zone));
     }
     HeatMap::Tile& tile = *map.mutable_sections()->rbegin()->add_tiles();
-    tile.set_name(rpc::ValidText(rack->first.second));
-    rack->second.totals.CopyTo(*tile.mutable_usage());
+    tile.set_name(rpc::ValidText(rack.first.second));
+    rack.second.totals.CopyTo(*tile.mutable_usage());
   }
 }
 
@@ -50,25 +54,47 @@ void AddZoneTiles(const FleetSummary& summary, HeatMap& map) {
     tile.set_name(rpc::ValidText(zone));
     totals.CopyTo(*tile.mutable_usage());
   }
+  std::sort(map.mutable_zones()->begin(), map.mutable_zones()->end(),
+            [](const auto& a, const auto& b) {
+              return strverscmp(a.name().c_str(), b.name().c_str()) < 0;
+            });
 }
 
-void AddNodeTiles(const scheduler::Fleet& fleet, absl::Span<const scheduler::NodeId> nodes,
-                  HeatMap::Section& section) {
-  for (const scheduler::NodeId node : nodes) {
-    if (!fleet.Contains(node)) continue;  // removed since the summary
-    HeatMap::Tile& tile = *section.add_tiles();
+// Nodes may have been removed since the summary.
+void AddNodeTiles(const scheduler::PlacementStateMachine& machine,
+                  absl::Span<const RackEntry* const> racks, PageFinder& page, Response& response) {
+  for (size_t i = 0; i < racks.size(); ++i) {
+    auto node = racks[i]->second.nodes.begin();
+    ScanState(machine, [&](const scheduler::ClusterState& state) {
+      const scheduler::Fleet& fleet = state.ledger().fleet();
+      if (fleet.Contains(*node))
+        page.Offer({.text = PathOf(*racks[i], fleet.name(*node)),
+                    .id = static_cast<uint64_t>(*node),
+                    .index = i});
+      return ++node != racks[i]->second.nodes.end();
+    });
+  }
+  auto& sections = *response.mutable_heat_map()->mutable_sections();
+  const RackEntry* rack = nullptr;
+  const auto add = [&](const scheduler::ClusterState& state, const RowKey& key) {
+    const scheduler::Fleet& fleet = state.ledger().fleet();
+    const auto node = static_cast<scheduler::NodeId>(key.id);
+    if (!fleet.Contains(node)) return;
+    if (std::exchange(rack, racks[key.index]) != racks[key.index]) {
+      sections.Add()->set_zone(rpc::ValidText(rack->first.first));
+      sections.rbegin()->set_rack(rpc::ValidText(rack->first.second));
+    }
+    HeatMap::Tile& tile = *sections.rbegin()->add_tiles();
     tile.set_name(std::string(fleet.name(node)));
     Totals::Of(fleet, node).CopyTo(*tile.mutable_usage());
-  }
+  };
+  ReadRows(machine, page.Finish(response), add);
 }
 
 }  // namespace
 
-absl::Status ShowHeatMap(const scheduler::PlacementStateMachine& machine,
-                         const FleetSummary& summary, const Parameters& parameters,
-                         Response& response) {
-  const absl::StatusOr<uint64_t> page = parameters.Page();
-  if (!page.ok()) return page.status();
+void ShowHeatMap(const scheduler::PlacementStateMachine& machine, const FleetSummary& summary,
+                 const Parameters& parameters, Response& response) {
   const std::optional<std::string> zone = parameters.Find("zone");
   const std::optional<std::string> name = parameters.Find("rack");
   std::vector<const RackEntry*> racks;
@@ -81,21 +107,10 @@ absl::Status ShowHeatMap(const scheduler::PlacementStateMachine& machine,
   HeatMap& map = *response.mutable_heat_map();
   map.set_outer_label(rpc::ValidText(summary.grouping.outer));
   map.set_inner_label(rpc::ValidText(summary.grouping.inner));
-  if (racks.size() > 1 && nodes > kMaxTiles) {
-    AddRackTiles(PageOf(racks, *page, response), map);
-    if (!zone && racks.size() > kMaxTiles) AddZoneTiles(summary, map);
-    return absl::OkStatus();
-  }
-  for (const RackEntry* rack : racks) {
-    HeatMap::Section& section = *map.add_sections();
-    section.set_zone(rpc::ValidText(rack->first.first));
-    section.set_rack(rpc::ValidText(rack->first.second));
-    const auto shown = PageOf(rack->second.nodes, *page, response);
-    machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex) {
-      AddNodeTiles(state.ledger().fleet(), shown, section);
-    });
-  }
-  return absl::OkStatus();
+  PageFinder page(parameters.cursor(), kTileOrder);
+  if (racks.size() == 1 || nodes <= kMaxTiles) return AddNodeTiles(machine, racks, page, response);
+  AddRackTiles(racks, page, response);
+  if (!zone && racks.size() > kMaxTiles) AddZoneTiles(summary, map);
 }
 
 }  // namespace blixard::dashboard

@@ -4,7 +4,6 @@
 
 #include <cstddef>
 
-#include "absl/status/status.h"
 #include "rpc/dashboard/dashboard.pb.h"
 #include "rpc/dashboard/fleet_summary.h"
 #include "rpc/dashboard/parameters.h"
@@ -16,9 +15,8 @@ inline constexpr size_t kMaxTiles = 600;
 
 // Shows the racks that match the optional parameters `zone` and `rack`. Each node gets a tile if
 // all fit on one page or are in one rack; otherwise each rack gets one.
-absl::Status ShowHeatMap(const scheduler::PlacementStateMachine& machine,
-                         const FleetSummary& summary, const Parameters& parameters,
-                         Response& response);
+void ShowHeatMap(const scheduler::PlacementStateMachine& machine, const FleetSummary& summary,
+                 const Parameters& parameters, Response& response);
 
 }  // namespace blixard::dashboard
 

@@ -1,104 +1,89 @@
 #include "rpc/dashboard/listings.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <utility>
+#include <vector>
 
-#include "absl/functional/function_ref.h"
-#include "absl/status/statusor.h"
-#include "absl/strings/ascii.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
-#include "rpc/dashboard/page_scan.h"
+#include "rpc/client/event_text.h"
+#include "rpc/dashboard/state_scan.h"
 #include "rpc/operations/operation_reads.h"
 #include "rpc/service/placement_answers.h"
-#include "scheduler/model/group_name.h"
-#include "scheduler/replicated/lifecycle/editor/views.h"
+#include "rpc/wording/object_text.h"
+#include "rpc/wording/operation_text.h"
+#include "scheduler/replicated/store/definitions.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::dashboard {
 namespace {
 
 using scheduler::ClusterState;
+using scheduler::DefinitionKind;
 using scheduler::PlacementStateMachine;
 using scheduler::RecordKind;
 
+v1::Operation ReadOperation(const ClusterState& state, uint64_t id) {
+  return rpc::DescribeOperation(id, state.lifecycle().operation(id), state.EstimateTime().value);
+}
+
 void AddOperation(const ClusterState& state, uint64_t id, Response& response) {
-  *response.add_operations() =
-      rpc::DescribeOperation(id, state.lifecycle().operation(id), state.EstimateTime().value);
+  Operation& row = *response.add_operations();
+  *row.mutable_object() = ReadOperation(state, id);
+  row.set_name(rpc::NameOperation(row.object()));
+  row.set_state(rpc::DescribeProgress(row.object()));
+}
+
+void AddStep(const ClusterState& state, const v1::Step& step, Response& response) {
+  Step& row = *response.add_steps();
+  *row.mutable_object() = step;
+  row.set_text(rpc::DescribeStep(step));
+  if (!step.awaits_owner()) return;
+  rpc::StepList steps;
+  *steps.Add() = step;
+  row.set_advice(rpc::AdviseOwner(ReadOperation(state, step.operation()), steps));
+}
+
+std::vector<RowKey> FindDefinitions(const PlacementStateMachine& machine, DefinitionKind kind,
+                                    const Parameters& parameters, Response& response) {
+  PageFinder page(parameters.cursor());
+  scheduler::DefinitionKey last = {.kind = kind};
+  ScanState(machine, [&](const ClusterState& state) {
+    const auto next = state.definitions().upper_bound(last);
+    if (next == state.definitions().end() || next->first.kind != kind) return false;
+    last = next->first;
+    page.Offer({.text = last.name});
+    return true;
+  });
+  return page.Finish(response);
+}
+
+std::optional<uint32_t> FindMaxUnavailable(const ClusterState& state, const std::string& group) {
+  const auto& record = state.lifecycle().FindPolicy(scheduler::stored::Policy::GROUP, group);
+  if (!record.has_policy()) return std::nullopt;
+  return record.policy().max_unavailable();
 }
 
 }  // namespace
 
-absl::Status ShowNode(const PlacementStateMachine& machine, const Parameters& parameters,
-                      Response& response) {
-  const std::string name = parameters.Get("name");
-  const absl::StatusOr<uint64_t> page = parameters.Page();
-  if (!page.ok()) return page.status();
-  return machine.Read([&](const ClusterState& state, raft::LogIndex) {
-    const std::optional<scheduler::NodeDetails> node = scheduler::DescribeNode(state, name);
-    if (!node) return absl::NotFoundError(absl::StrCat("node \"", name, "\" not found"));
-    AddNode(state, *node, response);
-    for (const uint32_t slot : state.vms().SlotsOn(state.ledger().fleet().Find(name))) {
-      if (slot < *page) continue;
-      if (!HasRoom(response.vms(), slot, response)) break;
-      AddVmInSlot(state, slot, response);
-    }
-    return absl::OkStatus();
-  });
-}
-
-absl::Status ShowVm(const PlacementStateMachine& machine, const Parameters& parameters,
-                    Response& response) {
-  const std::string tenant = parameters.Get("tenant");
-  const std::string name = parameters.Get("name");
-  v1::GetVmRequest request;
-  request.set_tenant(tenant);
-  request.set_name(name);
-  if (absl::Status valid = rpc::CheckRead(request); !valid.ok()) return valid;
-  const scheduler::VmKey key = {scheduler::TenantKey(tenant), name};
-  machine.Read([&](const ClusterState& state, raft::LogIndex) {
-    if (const auto vm = scheduler::DescribeVm(state, key)) return AddVm(state, *vm, response);
-    const uint64_t operation = state.lifecycle().FindPending(key);
-    for (const scheduler::VmDetails& vm : scheduler::lifecycle::ListPendingVms(state, operation)) {
-      if (vm.name.view() == name) AddVm(state, vm, response);
-    }
-  });
-  if (!response.vms().empty()) return absl::OkStatus();
-  return absl::NotFoundError(absl::StrCat("VM \"", name, "\" not found"));
-}
-
-absl::Status ListPendingVms(const PlacementStateMachine& machine, const Parameters& parameters,
-                            Response& response) {
-  const std::string part = absl::AsciiStrToLower(parameters.Get("q"));
-  return ScanPage(
-      machine, parameters.Page(), response, [&](const ClusterState& state, uint64_t from) {
-        uint64_t id = kEnd;
-        state.lifecycle().records().Scan(RecordKind::kSubmission, from, [&](const auto& record) {
-          id = record.id();
-          return false;
-        });
-        if (id == kEnd || !HasRoom(response.vms(), id, response)) return kEnd;
-        for (scheduler::VmDetails& vm : scheduler::lifecycle::ListPendingVms(state, id)) {
-          if (ContainsIgnoringCase(vm.name.view(), part)) AddVmRow(state, std::move(vm), response);
-        }
-        return id + 1;
-      });
-}
-
 absl::Status ListOperations(const PlacementStateMachine& machine, const Parameters& parameters,
                             Response& response) {
-  return ScanPage(machine, parameters.Page(), response,
-                  [&](const ClusterState& state, uint64_t from) {
-                    const auto& active = state.lifecycle().index().active;
-                    const auto next = active.lower_bound(from);
-                    if (next == active.end() || !HasRoom(response.operations(), *next, response))
-                      return kEnd;
-                    AddOperation(state, *next, response);
-                    return *next + 1;
-                  });
+  PageFinder page(parameters.cursor());
+  uint64_t last = 0;
+  ScanState(machine, [&](const ClusterState& state) {
+    const auto& active = state.lifecycle().index().active;
+    const auto next = active.upper_bound(last);
+    if (next == active.end()) return false;
+    last = *next;
+    page.Offer({.id = last});
+    return true;
+  });
+  ReadRows(machine, page.Finish(response), [&](const ClusterState& state, const RowKey& key) {
+    if (state.lifecycle().Has(RecordKind::kOperation, key.id))
+      AddOperation(state, key.id, response);
+  });
+  return absl::OkStatus();
 }
 
 absl::Status ListHistory(const PlacementStateMachine& machine, const Parameters& /*parameters*/,
@@ -114,6 +99,20 @@ absl::Status ListHistory(const PlacementStateMachine& machine, const Parameters&
   return absl::OkStatus();
 }
 
+absl::Status ListSteps(const PlacementStateMachine& machine, const Parameters& parameters,
+                       Response& response) {
+  PageFinder page(parameters.cursor());
+  ScanRecords(machine, RecordKind::kVm, [&](const ClusterState& state, const auto& record) {
+    if (rpc::FindStep(state, record)) page.Offer({.id = record.id()});
+  });
+  ReadRows(machine, page.Finish(response), [&](const ClusterState& state, const RowKey& key) {
+    const auto* const record = state.lifecycle().records().Find(RecordKind::kVm, key.id);
+    if (record == nullptr) return;
+    if (const auto step = rpc::FindStep(state, *record)) AddStep(state, *step, response);
+  });
+  return absl::OkStatus();
+}
+
 absl::Status ListEvents(const PlacementStateMachine& machine, const Parameters& parameters,
                         Response& response) {
   v1::ListEventsRequest request;
@@ -125,68 +124,57 @@ absl::Status ListEvents(const PlacementStateMachine& machine, const Parameters& 
   absl::Status status = machine.Read([&](const ClusterState& state, raft::LogIndex) {
     return rpc::ReadState(state, request, page);
   });
-  response.mutable_events()->Add(page.events().rbegin(), page.events().rend());
+  for (const v1::Event& event : std::views::reverse(page.events())) {
+    Event& row = *response.add_events();
+    *row.mutable_object() = event;
+    row.set_subject(rpc::NameSubject(event));
+    row.set_text(rpc::SummarizeEvent(event));
+  }
   return status;
-}
-
-// The index is not ordered by one number, so here a page is an offset.
-absl::Status ListMigrations(const PlacementStateMachine& machine, const Parameters& parameters,
-                            Response& response) {
-  const absl::StatusOr<uint64_t> page = parameters.Page();
-  if (!page.ok()) return page.status();
-  machine.Read([&](const ClusterState& state, raft::LogIndex) {
-    uint64_t offset = 0;
-    for (const auto& [operation, vm] : state.lifecycle().index().migrations_by_operation) {
-      if (offset++ < *page) continue;
-      if (!HasRoom(response.migrations(), offset - 1, response)) break;
-      const auto* const record = state.lifecycle().records().Find(RecordKind::kVm, vm);
-      if (auto step = rpc::FindStep(state, *record)) *response.add_migrations() = *std::move(step);
-    }
-  });
-  return absl::OkStatus();
 }
 
 absl::Status ListTenants(const PlacementStateMachine& machine, const Parameters& parameters,
                          Response& response) {
-  v1::ListTenantsRequest request;
-  request.set_page_size(kPageRows);
-  request.set_after(parameters.Get("page"));
-  v1::ListTenantsResponse page;
-  const grpc::Status status = rpc::AnswerRead(machine, request, &page);
-  if (!status.ok()) return absl::InvalidArgumentError(status.error_message());
-  if (page.more()) response.set_next_page(page.tenants().rbegin()->name());
-  response.mutable_tenants()->Swap(page.mutable_tenants());
+  PageFinder page(parameters.cursor());
+  machine.Read([&](const ClusterState& state, raft::LogIndex) {
+    state.ledger().tenants().ForEach([&](const auto& each) { page.Offer({.text = each.name}); });
+  });
+  for (const RowKey& key : page.Finish(response)) {
+    v1::GetTenantRequest request;
+    request.set_tenant(key.text);
+    v1::GetTenantResponse found;
+    if (rpc::AnswerRead(machine, request, &found).ok()) *response.add_tenants() = found.tenant();
+  }
   return absl::OkStatus();
 }
 
 absl::Status ListGroups(const PlacementStateMachine& machine, const Parameters& parameters,
                         Response& response) {
-  v1::ListGroupsRequest request;
-  request.set_page_size(kPageRows);
-  request.set_after(parameters.Get("page"));
-  v1::ListGroupsResponse page;
-  const grpc::Status status = rpc::AnswerRead(machine, request, &page);
-  if (!status.ok()) return absl::InvalidArgumentError(status.error_message());
-  if (page.more()) {
-    const v1::Group& last = *page.groups().rbegin();
-    response.set_next_page(
-        scheduler::QualifyGroupName({.tenant = last.tenant(), .name = last.name()}));
-  }
-  response.mutable_groups()->Swap(page.mutable_groups());
+  const auto add = [&](const ClusterState& state, const RowKey& key) {
+    const std::optional<v1::Group> group = rpc::FindGroup(state, key.text);
+    if (!group) return;
+    Group& row = *response.add_groups();
+    *row.mutable_object() = *group;
+    row.set_name(rpc::GroupName(group->tenant(), group->name()));
+    row.set_summary(rpc::SummarizeGroup(*group, FindMaxUnavailable(state, key.text)));
+  };
+  ReadRows(machine, FindDefinitions(machine, DefinitionKind::kGroup, parameters, response), add);
   return absl::OkStatus();
 }
 
 absl::Status ListPools(const PlacementStateMachine& machine, const Parameters& parameters,
                        Response& response) {
-  v1::ListPoolsRequest request;
-  request.set_after(parameters.Get("page"));
-  v1::ListPoolsResponse page;
-  absl::Status status = machine.Read([&](const ClusterState& state, raft::LogIndex) {
-    return rpc::ReadState(state, request, page);
-  });
-  response.set_next_page(page.next_after());
-  response.mutable_pools()->Swap(page.mutable_pools());
-  return status;
+  const auto add = [&](const ClusterState& state, const RowKey& key) {
+    v1::ListPoolsRequest request;
+    request.set_name(key.text);
+    v1::ListPoolsResponse found;
+    if (!rpc::ReadState(state, request, found).ok()) return;
+    Pool& row = *response.add_pools();
+    *row.mutable_object() = found.pools(0);
+    row.set_summary(rpc::SummarizePool(row.object()));
+  };
+  ReadRows(machine, FindDefinitions(machine, DefinitionKind::kPool, parameters, response), add);
+  return absl::OkStatus();
 }
 
 }  // namespace blixard::dashboard

@@ -1,57 +1,59 @@
 #include "rpc/dashboard/object_tables.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
-#include <queue>
 #include <string>
-#include <tuple>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
-#include "rpc/dashboard/page_scan.h"
+#include "rpc/client/vm_name.h"
+#include "rpc/dashboard/state_scan.h"
 #include "rpc/selector/selector_syntax.h"
+#include "rpc/service/lifecycle_status.h"
+#include "rpc/service/pending_vms.h"
+#include "rpc/service/placement_answers.h"
+#include "rpc/wording/object_text.h"
+#include "rpc/wording/operation_text.h"
+#include "scheduler/model/group_name.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::dashboard {
 namespace {
 
 using scheduler::ClusterState;
+using scheduler::Fleet;
+using scheduler::PlacementStateMachine;
+using scheduler::VmTable;
 
-constexpr uint64_t kMaxSortedRows = 10'000;
-
-struct SortKey {
-  double number = 0;
-  absl::string_view text{};
-};
-
-// The rows of a table are at positions: the rows of the fleet, or the slots of the VMs.
-struct TableSource {
-  // Returns the first position with an object at or after this one, or kEnd.
-  absl::FunctionRef<uint64_t(const ClusterState&, uint64_t)> next;
-  absl::FunctionRef<bool(const ClusterState&, uint64_t)> matches;
-  absl::FunctionRef<SortKey(const ClusterState&, uint64_t)> key;
-  absl::FunctionRef<void(const ClusterState&, uint64_t)> add;
-};
+enum class Column : uint8_t { kId, kName, kNodeOrVms, kCpu, kMemory };
 
 struct TableQuery {
+  std::optional<std::string> tenant{};
   std::string part{};
   rpc::Selector selector{};
   std::string state{};  // as the name of an enum value
-  size_t column = 0;    // the index of `sort` among the valid ones; 0: unsorted
+  Column column = Column::kId;
   bool is_descending = false;
-  uint64_t page = 0;
 
+  bool MatchesName(absl::string_view name) const {
+    const auto equal = [](char a, char b) { return absl::ascii_tolower(a) == b; };
+    return std::search(name.begin(), name.end(), part.begin(), part.end(), equal) != name.end();
+  }
   bool MatchesLabels(const auto& matches_term) const {
     return selector.empty() || std::ranges::any_of(selector, matches_term);
   }
 };
 
+// `columns` has the name of each Column that the table can be sorted by.
 absl::StatusOr<TableQuery> ParseTableQuery(const Parameters& parameters,
                                            absl::Span<const absl::string_view> columns) {
-  const absl::StatusOr<uint64_t> page = parameters.Page();
-  if (!page.ok()) return page.status();
   const std::string sort = parameters.Get("sort");
   const auto* const column = std::ranges::find(columns, absl::StripPrefix(sort, "-"));
   if (column == columns.end())
@@ -60,68 +62,58 @@ absl::StatusOr<TableQuery> ParseTableQuery(const Parameters& parameters,
   absl::StatusOr<rpc::Selector> selector =
       label.empty() ? rpc::Selector() : rpc::ParseSelector(label);
   if (!selector.ok()) return selector.status();
+  const std::string name = parameters.Get("q");
+  const size_t slash = name.find('/');
   return TableQuery{
-      .part = absl::AsciiStrToLower(parameters.Get("q")),
+      .tenant = slash == name.npos ? std::nullopt : std::optional(name.substr(0, slash)),
+      .part = absl::AsciiStrToLower(name.substr(slash + 1)),
       .selector = *std::move(selector),
       .state = absl::AsciiStrToUpper(absl::StrReplaceAll(parameters.Get("state"), {{" ", "_"}})),
-      .column = static_cast<size_t>(column - columns.begin()),
-      .is_descending = sort.starts_with('-'),
-      .page = *page};
+      .column = static_cast<Column>(column - columns.begin()),
+      .is_descending = sort.starts_with('-')};
 }
 
-// Here a page is an offset. A heap keeps the first rows, so memory does not grow with the cluster.
-absl::Status FillSortedPage(const scheduler::PlacementStateMachine& machine,
-                            const TableQuery& query, const TableSource& source,
-                            Response& response) {
-  if (query.page >= kMaxSortedRows) return absl::OkStatus();
-  struct Row {
-    double number;
-    std::string text;
-    uint64_t position;
-  };
-  const auto precedes = [&](const auto& a, const auto& b) {
-    const auto first = std::tuple(a.number, absl::string_view(a.text));
-    const auto second = std::tuple(b.number, absl::string_view(b.text));
-    return query.is_descending ? second < first : first < second;
-  };
-  const auto order = [&](const Row& a, const Row& b) {
-    return precedes(a, b) || (!precedes(b, a) && a.position < b.position);
-  };
-  std::priority_queue<Row, std::vector<Row>, decltype(order)> rows(order);
-  const size_t end = query.page + kPageRows;
-  absl::Status scanned =
-      ScanPage(machine, uint64_t{0}, response, [&](const ClusterState& state, uint64_t from) {
-        const uint64_t position = source.next(state, from);
-        if (position == kEnd) return kEnd;
-        const SortKey key = source.key(state, position);
-        if ((rows.size() <= end || precedes(key, rows.top())) && source.matches(state, position)) {
-          rows.push({key.number, std::string(key.text), position});
-          if (rows.size() > end + 1) rows.pop();
-        }
-        return position + 1;
-      });
-  if (rows.size() > end && end < kMaxSortedRows) response.set_next_page(absl::StrCat(end));
-  std::vector<uint64_t> page;
-  for (; rows.size() > query.page; rows.pop()) {
-    if (rows.size() <= end) page.insert(page.begin(), rows.top().position);
+void AddFields(const rpc::Fields& fields, Response& response) {
+  for (const auto& [name, values] : fields.all) {
+    Field& field = *response.add_fields();
+    field.set_name(name);
+    field.mutable_values()->Add(values.begin(), values.end());
   }
-  machine.Read([&](const ClusterState& state, raft::LogIndex) {
-    for (const uint64_t position : page) {  // an object may have been deleted since
-      if (source.next(state, position) == position) source.add(state, position);
-    }
-  });
-  return scanned;
 }
 
-absl::Status FillPage(const scheduler::PlacementStateMachine& machine, const TableQuery& query,
-                      const TableSource& source, const auto& rows, Response& response) {
-  if (query.column != 0) return FillSortedPage(machine, query, source, response);
-  return ScanPage(machine, query.page, response, [&](const ClusterState& state, uint64_t from) {
-    const uint64_t position = source.next(state, from);
-    if (position == kEnd) return kEnd;
-    if (source.matches(state, position) && HasRoom(rows, position, response))
-      source.add(state, position);
-    return position + 1;
+void AddNode(v1::Node node, Response& response) {
+  Node& row = *response.add_nodes();
+  row.set_state(rpc::DescribeState(node));
+  *row.mutable_object() = std::move(node);
+}
+
+// Constraints and labels can be large, and only the fields show them.
+void AddVm(v1::Vm vm, Response& response) {
+  vm.clear_needs();
+  vm.clear_labels();
+  Vm& row = *response.add_vms();
+  row.set_name(rpc::VmName(vm.tenant(), vm.name()));
+  row.set_state(rpc::DescribeState(vm));
+  *row.mutable_object() = std::move(vm);
+}
+
+std::string ReadText(const ClusterState& state, scheduler::TextNumber number) {
+  std::string text;
+  state.texts().Read(number, text);
+  return text;
+}
+
+// The key's `index` is the VM's slot, which another VM may have taken since the scan.
+void AddPlacedVms(const PlacementStateMachine& machine, PageFinder& page, Response& response) {
+  ReadRows(machine, page.Finish(response), [&](const ClusterState& state, const RowKey& key) {
+    if (state.vms().NextTaken(key.index) != key.index) return;
+    const scheduler::Vm& placed = state.vms().at(key.index);
+    if (placed.placement.id != scheduler::VmId{key.id}) return;
+    const std::string tenant = ReadText(state, placed.texts.tenant);
+    v1::Vm vm;
+    rpc::FillIn(scheduler::DescribeVm(state, {tenant, placed.name.view()}).value(), &vm);
+    rpc::AddStatus(state, vm);
+    AddVm(std::move(vm), response);
   });
 }
 
@@ -140,81 +132,168 @@ bool IsVmInState(const ClusterState& state, const scheduler::Vm& vm, const std::
   return absl::StripPrefix(scheduler::stored::VmState_Name(observed), "VM_") == wanted;
 }
 
+bool IsVmInGroup(const ClusterState& state, const scheduler::Vm& vm, const std::string& group) {
+  if (group.empty()) return true;
+  const std::string needs = ReadText(state, vm.texts.needs);
+  return std::ranges::contains(scheduler::StoredNeeds(vm.placement.resources, needs).groups, group);
+}
+
+bool MatchesVm(const ClusterState& state, const scheduler::Vm& vm, const TableQuery& query) {
+  if (query.tenant && vm.texts.tenant != state.texts().Find(scheduler::TenantKey(*query.tenant)))
+    return false;
+  return query.MatchesName(vm.name.view()) && IsVmInState(state, vm, query.state) &&
+         query.MatchesLabels([&](const auto& term) {
+           const auto labels = scheduler::DecodeLabels(ReadText(state, vm.texts.labels)).value();
+           return std::ranges::all_of(
+               term, [&](const auto& each) { return scheduler::Matches(labels, each); });
+         });
+}
+
+RowKey KeyOfNode(const ClusterState& state, size_t row, Column column) {
+  const Fleet& fleet = state.ledger().fleet();
+  const scheduler::NodeRoom& room = fleet.room(row);
+  const auto share = [&](size_t i) {
+    return 1 - static_cast<double>(room.free[i]) / std::max(room.promised[i], 1);
+  };
+  RowKey key = {.id = row};
+  if (column == Column::kName) key.text = std::string(fleet.name(Fleet::IdOfRow(row)));
+  if (column == Column::kNodeOrVms)
+    key.number = room.vms - state.lifecycle().CountBookedHolds(Fleet::IdOfRow(row));
+  if (column == Column::kCpu) key.number = share(0);
+  if (column == Column::kMemory) key.number = share(1);
+  return key;
+}
+
+RowKey KeyOfVm(const ClusterState& state, uint32_t slot, Column column) {
+  const scheduler::Vm& vm = state.vms().at(slot);
+  RowKey key = {.id = static_cast<uint64_t>(vm.placement.id), .index = slot};
+  // A space precedes every character of a name, so this orders by tenant first, like blixardctl.
+  if (column == Column::kName)
+    key.text = absl::StrCat(ReadText(state, vm.texts.tenant), " ", vm.name.view());
+  if (column == Column::kNodeOrVms)
+    key.text = std::string(state.ledger().fleet().name(vm.placement.node));
+  if (column == Column::kCpu) key.number = vm.placement.resources.vcpu_milli;
+  if (column == Column::kMemory) key.number = vm.placement.resources.memory_mib;
+  return key;
+}
+
 }  // namespace
 
-absl::Status ListNodes(const scheduler::PlacementStateMachine& machine,
-                       const Parameters& parameters, Response& response) {
-  using scheduler::Fleet;
+absl::Status ListNodes(const PlacementStateMachine& machine, const Parameters& parameters,
+                       Response& response) {
   const absl::StatusOr<TableQuery> query =
       ParseTableQuery(parameters, {"", "name", "vms", "cpu", "memory"});
   if (!query.ok()) return query.status();
-  const auto next = [](const ClusterState& state, uint64_t row) {
+  if (query->tenant) return absl::OkStatus();
+  const std::pair zone(parameters.Get("by"), parameters.Find("zone"));
+  const std::pair rack(parameters.Get("then"), parameters.Find("rack"));
+  const auto matches = [&](const ClusterState& state, size_t row) {
     const Fleet& fleet = state.ledger().fleet();
-    while (row < fleet.rows() && !fleet.room(row).is_node()) ++row;
-    return row < fleet.rows() ? row : kEnd;
-  };
-  const auto matches = [&](const ClusterState& state, uint64_t row) {
-    const Fleet& fleet = state.ledger().fleet();
-    return ContainsIgnoringCase(fleet.name(Fleet::IdOfRow(row)), query->part) &&
+    const auto is_in = [&](const auto& place) {
+      const auto& [label, value] = place;
+      return !value || *value == fleet.attributes(row).FindLabel(label).value_or("");
+    };
+    return fleet.room(row).is_node() && is_in(zone) && is_in(rack) &&
+           query->MatchesName(fleet.name(Fleet::IdOfRow(row))) &&
            IsNodeInState(state, Fleet::IdOfRow(row), query->state) &&
            query->MatchesLabels(
                [&](const auto& term) { return fleet.attributes(row).MatchesAll(term); });
   };
-  const auto key = [&](const ClusterState& state, uint64_t row) -> SortKey {
+  PageFinder page(parameters.cursor(), {.is_descending = query->is_descending});
+  size_t row = 0;
+  ScanState(machine, [&](const ClusterState& state) {
+    if (row >= state.ledger().fleet().rows()) return false;
+    if (matches(state, row)) page.Offer(KeyOfNode(state, row, query->column));
+    ++row;
+    return true;
+  });
+  ReadRows(machine, page.Finish(response), [&](const ClusterState& state, const RowKey& key) {
     const Fleet& fleet = state.ledger().fleet();
-    if (query->column == 1) return {.text = fleet.name(Fleet::IdOfRow(row))};
-    const scheduler::NodeRoom& room = fleet.room(row);
-    const auto share = [&](size_t i) {
-      return 1 - static_cast<double>(room.free[i]) / std::max(room.promised[i], 1);
-    };
-    if (query->column > 2) return {.number = share(query->column - 3)};
-    return {.number = static_cast<double>(room.vms -
-                                          state.lifecycle().CountBookedHolds(Fleet::IdOfRow(row)))};
-  };
-  const auto add = [&](const ClusterState& state, uint64_t row) {
-    AddNode(
-        state,
-        scheduler::DescribeNode(state, state.ledger().fleet().name(Fleet::IdOfRow(row))).value(),
-        response);
-  };
-  return FillPage(machine, *query, {next, matches, key, add}, response.nodes(), response);
+    if (!fleet.Contains(Fleet::IdOfRow(key.id))) return;
+    v1::Node node;
+    rpc::FillIn(scheduler::DescribeNode(state, fleet.name(Fleet::IdOfRow(key.id))).value(), &node);
+    rpc::AddStatus(state, node);
+    AddNode(std::move(node), response);
+  });
+  return absl::OkStatus();
 }
 
-absl::Status ListVms(const scheduler::PlacementStateMachine& machine, const Parameters& parameters,
+absl::Status ListVms(const PlacementStateMachine& machine, const Parameters& parameters,
                      Response& response) {
-  using scheduler::VmTable;
   const absl::StatusOr<TableQuery> query =
       ParseTableQuery(parameters, {"", "name", "node", "cpu", "memory"});
   if (!query.ok()) return query.status();
-  const std::optional<std::string> tenant = parameters.Find("tenant");
-  const auto next = [](const ClusterState& state, uint64_t from) -> uint64_t {
-    const uint32_t slot = from < VmTable::kNoSlot ? state.vms().NextTaken(from) : VmTable::kNoSlot;
-    return slot == VmTable::kNoSlot ? kEnd : slot;
-  };
-  const auto matches = [&](const ClusterState& state, uint64_t slot) {
+  const std::string group = scheduler::QualifyGroupName(
+      {.tenant = parameters.Get("owner"), .name = parameters.Get("group")});
+  PageFinder page(parameters.cursor(), {.is_descending = query->is_descending});
+  uint32_t slot = 0;
+  ScanState(machine, [&](const ClusterState& state) {
+    slot = state.vms().NextTaken(slot);
+    if (slot == VmTable::kNoSlot) return false;
     const scheduler::Vm& vm = state.vms().at(slot);
-    if (tenant && vm.texts.tenant != state.texts().Find(scheduler::TenantKey(*tenant)))
-      return false;
-    return ContainsIgnoringCase(vm.name.view(), query->part) &&
-           IsVmInState(state, vm, query->state) && query->MatchesLabels([&](const auto& term) {
-             std::string bytes;
-             state.texts().Read(vm.texts.labels, bytes);
-             const std::vector<scheduler::Label> labels = scheduler::DecodeLabels(bytes).value();
-             return std::ranges::all_of(
-                 term, [&](const auto& each) { return scheduler::Matches(labels, each); });
-           });
+    if (MatchesVm(state, vm, *query) && IsVmInGroup(state, vm, group))
+      page.Offer(KeyOfVm(state, slot, query->column));
+    return ++slot < VmTable::kNoSlot;
+  });
+  AddPlacedVms(machine, page, response);
+  return absl::OkStatus();
+}
+
+absl::Status ListPendingVms(const PlacementStateMachine& machine, const Parameters& parameters,
+                            Response& response) {
+  const absl::StatusOr<TableQuery> query = ParseTableQuery(parameters, {""});
+  if (!query.ok()) return query.status();
+  PageFinder page(parameters.cursor());
+  const auto offer = [&](const ClusterState& state, const scheduler::stored::Record& record) {
+    if (query->tenant && record.submission().tenant() != scheduler::TenantKey(*query->tenant))
+      return;
+    for (const auto& vm : scheduler::lifecycle::ListPendingVms(state, record.id())) {
+      if (!query->MatchesName(vm.name.view())) continue;
+      page.Offer({.number = static_cast<double>(record.id()),
+                  .text = std::string(vm.name.view()),
+                  .id = record.id()});
+    }
   };
-  const auto key = [&](const ClusterState& state, uint64_t slot) -> SortKey {
-    const scheduler::Vm& vm = state.vms().at(slot);
-    if (query->column == 1) return {.text = vm.name.view()};
-    if (query->column == 2) return {.text = state.ledger().fleet().name(vm.placement.node)};
-    const scheduler::Resources& size = vm.placement.resources;
-    return {.number = static_cast<double>(query->column == 3 ? size.vcpu_milli : size.memory_mib)};
-  };
-  const auto add = [&](const ClusterState& state, uint64_t slot) {
-    AddVmInSlot(state, slot, response);
-  };
-  return FillPage(machine, *query, {next, matches, key, add}, response.vms(), response);
+  ScanRecords(machine, scheduler::RecordKind::kSubmission, offer);
+  ReadRows(machine, page.Finish(response), [&](const ClusterState& state, const RowKey& key) {
+    const std::string& tenant = state.lifecycle().submission(key.id).tenant();
+    if (auto vm = rpc::FindPendingVm(state, {tenant, key.text})) AddVm(*std::move(vm), response);
+  });
+  return absl::OkStatus();
+}
+
+absl::Status ShowNode(const PlacementStateMachine& machine, const Parameters& parameters,
+                      Response& response) {
+  v1::GetNodeRequest request;
+  request.set_name(parameters.Get("name"));
+  if (absl::Status valid = rpc::CheckRead(request); !valid.ok()) return valid;
+  v1::GetNodeResponse found;
+  if (!rpc::AnswerRead(machine, request, &found).ok()) return absl::OkStatus();
+  AddFields(rpc::FieldsOf(found.node()), response);
+  AddNode(found.node(), response);
+  PageFinder page(parameters.cursor());
+  machine.Read([&](const ClusterState& state, raft::LogIndex) {
+    const scheduler::NodeId node = state.ledger().fleet().Find(request.name());
+    if (node == scheduler::kNoNode) return;
+    for (const uint32_t slot : state.vms().SlotsOn(node))
+      page.Offer(KeyOfVm(state, slot, Column::kId));
+  });
+  AddPlacedVms(machine, page, response);
+  return absl::OkStatus();
+}
+
+absl::Status ShowVm(const PlacementStateMachine& machine, const Parameters& parameters,
+                    Response& response) {
+  v1::GetVmRequest request;
+  request.set_tenant(parameters.Get("tenant"));
+  request.set_name(parameters.Get("name"));
+  request.set_include_pending(true);
+  if (absl::Status valid = rpc::CheckRead(request); !valid.ok()) return valid;
+  v1::GetVmResponse found;
+  if (!rpc::AnswerRead(machine, request, &found).ok()) return absl::OkStatus();
+  AddFields(rpc::FieldsOf(found.vm()), response);
+  AddVm(found.vm(), response);
+  return absl::OkStatus();
 }
 
 }  // namespace blixard::dashboard

@@ -1,4 +1,4 @@
-// The tables of nodes and VMs, filtered and sorted.
+// The tables of nodes and VMs, filtered and sorted, and the details of one node or VM.
 #ifndef BLIXARD_RPC_DASHBOARD_OBJECT_TABLES_H_
 #define BLIXARD_RPC_DASHBOARD_OBJECT_TABLES_H_
 
@@ -6,11 +6,15 @@
 
 namespace blixard::dashboard {
 
-// Filters: `q` is a part of the name, in either case; `label` is a selector; `state`; and for VMs
-// `tenant`. `sort` names a column, with a leading "-" for descending order. A sorted listing scans
-// all objects for each page, and ends after 10,000 rows.
-Listing ListNodes;
-Listing ListVms;
+// Filters: `q` is a part of the name, in either case, and for VMs may begin with "TENANT/"; `label`
+// is a selector; `state`. `sort` names a column, with a leading "-" for descending order.
+Listing ListNodes;       // also by `zone` and `rack`, the values of the labels `by` and `then`
+Listing ListVms;         // also by `group`, whose tenant is `owner`
+Listing ListPendingVms;  // only by `q`
+
+// The response is empty if the object does not exist.
+Listing ShowNode;  // by `name`, with a page of its VMs
+Listing ShowVm;    // by `tenant` and `name`; placed or pending
 
 }  // namespace blixard::dashboard
 

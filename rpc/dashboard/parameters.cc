@@ -1,5 +1,6 @@
 #include "rpc/dashboard/parameters.h"
 
+#include <cstdint>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -46,6 +47,9 @@ absl::StatusOr<Parameters> Parameters::Parse(absl::string_view query) {
       return absl::InvalidArgumentError(absl::StrCat("parameter \"", pair.first, "\" is repeated"));
     }
   }
+  absl::StatusOr<Cursor> cursor = Cursor::Parse(parameters.Get("page"));
+  if (!cursor.ok()) return cursor.status();
+  parameters.cursor_ = *std::move(cursor);
   return parameters;
 }
 
@@ -53,13 +57,6 @@ std::optional<std::string> Parameters::Find(const std::string& name) const {
   const auto found = values_.find(name);
   if (found == values_.end()) return std::nullopt;
   return found->second;
-}
-
-absl::StatusOr<uint64_t> Parameters::Page() const {
-  const std::string text = Get("page");
-  uint64_t page = 0;
-  if (text.empty() || absl::SimpleAtoi(text, &page)) return page;
-  return absl::InvalidArgumentError(absl::StrCat("page \"", text, "\" is not a number"));
 }
 
 }  // namespace blixard::dashboard

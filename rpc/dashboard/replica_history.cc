@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "raft/runtime/stage_latencies.h"
+#include "rpc/wording/cluster_health.h"
 
 namespace blixard::dashboard {
 namespace {
@@ -78,22 +79,19 @@ const char* RoleOf(const Poll& poll, const v1::ReplicaStatus* replica) {
   return learns ? "learner" : "follower";
 }
 
-void AddProblems(const Poll& poll, uint64_t id, Overview& overview) {
-  const auto add = [&](const auto&... text) {
-    overview.add_problems(absl::StrCat("Replica ", id, " ", text...));
-  };
-  const v1::ReplicaStatus* const replica = FindReplica(poll, id);
-  if (replica == nullptr) return add("is unreachable from replica ", poll.self.replica_id(), ".");
-  const v1::PeerProgress* const progress = FindProgress(FindLeader(poll), id);
-  if (progress != nullptr && !progress->active()) add("is unreachable from the leader.");
-  if (!replica->failure().empty()) add("has failed: ", replica->failure());
-  if (!replica->stall().empty()) add("is stalled: ", replica->stall());
-  if (replica->role() == v1::ROLE_LEADER && replica->awaits_upgrade())
-    add("refuses writes until the stored data is upgraded: ", replica->level_holders());
-  if (replica->lost_data()) add("has lost acknowledged log entries.");
-  if (replica->disk().free_bytes() < replica->disk().reserve_bytes()) {
-    add("has less free disk space than its reserve.");
+// The findings of blixardctl cluster health.
+void AddHealth(const Poll& poll, const std::set<uint64_t>& ids, Overview& overview) {
+  rpc::ClusterSurvey survey;
+  for (const uint64_t id : ids) {
+    rpc::ReplicaAnswer& answer = survey.answers.emplace_back(absl::StrCat("replica ", id));
+    answer.status =
+        absl::UnavailableError(absl::StrCat("no response to replica ", poll.self.replica_id()));
+    if (const v1::ReplicaStatus* const replica = FindReplica(poll, id)) answer.status = *replica;
   }
+  const v1::ClusterHealth health = rpc::HealthOf(survey);
+  for (const std::string& trouble : health.troubles())
+    overview.add_problems()->set_summary(trouble);
+  for (const std::string& warning : health.warnings()) overview.add_notices()->set_summary(warning);
 }
 
 void AddReplica(const Poll& poll, uint64_t id, Overview& overview) {
@@ -106,7 +104,9 @@ void AddReplica(const Poll& poll, uint64_t id, Overview& overview) {
     shown.set_term(replica->term());
     shown.set_applied_index(replica->applied_index());
   }
-  if (const v1::PeerProgress* const progress = FindProgress(leader, id)) {
+  // A new leader knows nothing of a follower's log until that follower responds.
+  if (const auto* const progress = FindProgress(leader, id);
+      progress && progress->match_index() > 0) {
     shown.set_lag_entries(leader->last_index() -
                           std::min(leader->last_index(), progress->match_index()));
   }
@@ -131,13 +131,8 @@ void ReplicaHistory::Show(Clock::time_point now, Overview& overview) const {
   for (const auto* each : {&members.voters(), &members.outgoing_voters(), &members.learners()}) {
     ids.insert(each->begin(), each->end());
   }
-  if (latest_->self.leader_id() == 0) {
-    overview.add_problems("There is no leader, so writes are unavailable.");
-  }
-  for (const uint64_t id : ids) {
-    AddReplica(*latest_, id, overview);
-    AddProblems(*latest_, id, overview);
-  }
+  for (const uint64_t id : ids) AddReplica(*latest_, id, overview);
+  AddHealth(*latest_, ids, overview);
   for (const Sample& sample : samples_) {
     Overview::Sample& shown = *overview.add_samples();
     shown = sample.values;

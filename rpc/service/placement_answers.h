@@ -4,6 +4,9 @@
 
 #include <grpcpp/support/status.h>
 
+#include <optional>
+#include <string>
+
 #include "absl/status/status.h"
 #include "rpc/client/placement_methods.h"
 #include "rpc/proto/placement.pb.h"
@@ -38,6 +41,9 @@ grpc::Status ReadState(const scheduler::PlacementStateMachine& state, const auto
   response.set_consistency(request.consistency());
   return grpc::Status();
 }
+
+// `name` is from QualifyGroupName.
+std::optional<v1::Group> FindGroup(const scheduler::ClusterState& state, const std::string& name);
 
 // Into a message that is empty.
 void FillIn(const scheduler::VmDetails& vm, v1::Vm* message);

@@ -30,7 +30,7 @@ class EventsTest(ClusterTest):
         eventually(lambda: f"VM shop/v {move}" in Path(log.name).read_text())
         url = f"http://{self.http[self.leader()]}/dashboard/api/events?node=b"
         with build_opener(ProxyHandler({})).open(url) as response:
-            self.assertEqual([event["kind"] for event in json.load(response)["events"]], ["MOVED"])
+            self.assertEqual([event["object"]["kind"] for event in json.load(response)["events"]], ["MOVED"])
 
         eventually(lambda: self.client.get_operation(id=drain.operation.id).age_seconds >= 2)
         self.kill(self.leader())

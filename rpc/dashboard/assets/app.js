@@ -6,8 +6,8 @@ import { nodesView, searchView, vmsView } from './tables.js';
 import { encode, href } from './widgets.js';
 
 const POLL_MS = 2000;
-const SCAN_POLL_MS = 10000;  // these parameters make the replica scan all nodes or VMs
-const SCANS = ['q', 'tenant', 'label', 'state', 'sort'];
+const SCAN_POLL_MS = 10000;  // these parameters make the replica's scan of all nodes or VMs slower
+const SCANS = ['q', 'tenant', 'label', 'state', 'sort', 'group'];
 const TIMEOUT_MS = 5000;
 const TOKEN_KEY = 'blixard-token';
 
@@ -25,6 +25,7 @@ const signOut = document.getElementById('sign-out');
 let timer;
 let round = 0;  // responses of an earlier round are dropped
 let shown = {};  // the fragment and time of the data on display
+const scrollPositions = new Map();  // by URL
 
 class HttpError extends Error {
   constructor(status, message) {
@@ -33,8 +34,8 @@ class HttpError extends Error {
   }
 }
 
-function currentRoute() {
-  const [, view, parameters] = location.hash.match(/^#?\/?([^?]*)(.*)$/s);
+function routeOf(url) {
+  const [, view, parameters] = new URL(url).hash.match(/^#?\/?([^?]*)(.*)$/s);
   return { view, parameters: Object.fromEntries(new URLSearchParams(parameters)) };
 }
 
@@ -62,9 +63,15 @@ function show(content) {
   shown = { hash: location.hash, time: new Date() };
 }
 
+// Nothing is polled until the form is submitted.
 function showLogin(reason) {
+  clearTimeout(timer);
+  round++;
   sessionStorage.removeItem(TOKEN_KEY);
+  signOut.hidden = true;
   show([]);
+  shown = {};
+  search.reset();
   setStale('');
   source.textContent = '';
   document.getElementById('login-reason').textContent = reason;
@@ -90,7 +97,7 @@ function showError(error) {
 async function refresh() {
   clearTimeout(timer);
   const thisRound = ++round;
-  const route = currentRoute();
+  const route = routeOf(location);
   const responses = [];
   const query = async (name, parameters = {}) => {
     const response = await request(name, parameters);
@@ -101,7 +108,6 @@ async function refresh() {
     if (!VIEWS.has(route.view)) throw new HttpError(404, 'The dashboard has no such page.');
     const content = await VIEWS.get(route.view)(query, route);
     if (thisRound !== round) return;
-    login.hidden = true;
     show(content);
     source.textContent = responses[0] ? `Live from replica ${responses[0].replicaId}` : '';
     const stale = responses.find((response) => response.stale);
@@ -117,17 +123,37 @@ async function refresh() {
 
 function markSection() {
   for (const link of document.querySelectorAll('header nav a')) {
-    link.ariaCurrent = link.hash === href(currentRoute().view) ? 'page' : null;
+    link.ariaCurrent = link.hash === href(routeOf(location).view) ? 'page' : null;
   }
 }
 
-window.addEventListener('hashchange', async (event) => {
-  const [before, after] = [event.oldURL, event.newURL].map((url) => url.split('#')[1]?.split('?')[0] ?? '/');
+// Equal for the pages, orders and filters of one view.
+function subjectOf(url) {
+  const { view, parameters: { name, tenant, id, zone, rack, group } } = routeOf(url);
+  return JSON.stringify([view, name, tenant, id, zone, rack, group]);
+}
+
+// The browser would restore a scroll position before the data has arrived. The state marks visited history entries.
+history.scrollRestoration = 'manual';
+history.replaceState('shown', '');
+
+window.addEventListener('hashchange', async ({ oldURL, newURL }) => {
+  const position = history.state && scrollPositions.get(newURL);
+  history.replaceState('shown', '');
+  scrollPositions.set(oldURL, window.scrollY);
   markSection();
+  if (!login.hidden) return;
   await refresh();
-  if (before === after || !login.hidden) return;
-  main.focus({ preventScroll: true });
-  window.scrollTo(0, 0);
+  if (location.href !== newURL || !login.hidden) return;
+  const isNew = subjectOf(oldURL) !== subjectOf(newURL);
+  if (isNew) main.focus({ preventScroll: true });
+  if (isNew || position != null) window.scrollTo(0, position ?? 0);
+});
+
+// The next page starts at its first row. The pager sticks to the window's top, so it stays under the pointer.
+main.addEventListener('click', ({ target }) => {
+  const listing = target.closest('.pager a[href]')?.closest('.listing');
+  if (listing?.getBoundingClientRect().top < 0) listing.scrollIntoView();
 });
 
 // A hidden tab does not poll.
@@ -151,17 +177,14 @@ search.addEventListener('submit', (event) => {
 // A form within a view sets the route's parameters of the same names, and returns to the first page.
 main.addEventListener('submit', (event) => {
   event.preventDefault();
-  const { view, parameters } = currentRoute();
+  const { view, parameters } = routeOf(location);
   for (const name of event.target.dataset.resets.split(' ')) delete parameters[name];
   for (const [name, value] of new FormData(event.target)) parameters[name] = value.trim() || undefined;
   location.hash = href(view, parameters);
 });
 main.addEventListener('change', (event) => event.target.matches('select') && event.target.form.requestSubmit());
 
-signOut.addEventListener('click', () => {
-  sessionStorage.removeItem(TOKEN_KEY);
-  refresh();
-});
+signOut.addEventListener('click', () => showLogin(''));
 
 login.addEventListener('submit', (event) => {
   event.preventDefault();
@@ -169,6 +192,7 @@ login.addEventListener('submit', (event) => {
   login.reset();
   if (!/^[\x20-\x7e]+$/.test(token)) return showLogin('A token has only printable ASCII characters.');
   sessionStorage.setItem(TOKEN_KEY, token);
+  login.hidden = true;
   return refresh();
 });
 

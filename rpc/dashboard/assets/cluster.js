@@ -1,52 +1,41 @@
 // The views of the whole cluster: overview, activity, groups, tenants, pools and memory.
 import { h } from './dom.js';
 import { heatMap } from './heat_map.js';
-import { VM_CELLS, eventsSection, selector } from './objects.js';
+import { eventsSection } from './objects.js';
+import { pendingSection } from './tables.js';
 import {
-  bar, bytes, chart, columns, duration, enumText, facts, gib, lines, link, mib, milli, millis, nodeLink, note, number,
-  pager, prose, section, table, vmLink,
+  bar, bytes, chart, columns, duration, facts, gib, lines, link, linked, listing, mib, milli, millis, note, number,
+  percent, prose, rounded, section, table,
 } from './widgets.js';
 
-const NODE_PROBLEMS = [
-  'UNKNOWN_GUESTS', 'FAILED_MAINTENANCE', 'FAILED_FENCE', 'NODE_FENCING_PAUSED', 'UNABSORBED_LOSS',
-  'FENCE_AWAITS_QUORUM', 'UNUSABLE_TEMPLATE',
-];
-
-function subjectLink(kind, { name, tenant }) {
-  if (kind.endsWith('_NODE') || NODE_PROBLEMS.includes(kind)) return nodeLink(name);
-  if (kind.endsWith('_VM')) return vmLink(name, tenant);
-  if (kind.endsWith('_GROUP')) return link(tenant ? `${tenant}/${name}` : name, 'groups');
-  return kind.endsWith('_OPERATION') ? link(name, 'activity') : name;
+function problemItem({ summary, subjects = [], more }, prefix) {
+  const items = subjects.map(({ name, view, object: { message, ...parameters } }) =>
+    h('li', {}, view ? link(name, view, parameters) : name, message && `: ${message}`));
+  return h('li', {}, h('span', { class: !prefix && 'bad' }, prefix, summary),
+    h('ul', {}, items, more && h('li', {}, `and ${number(more)} more; see blixardctl cluster problems`)));
 }
 
-function problemText({ kind = 'MASS_FAILURE', summary, count, subjects = [] }) {
-  const links = subjects.map((subject, index) => [index ? ', ' : ' ', subjectLink(kind, subject)]);
-  return [summary, links, subjects.length > 0 && count > subjects.length && ', …'];
+function health({ problems = [], notices = [], replicas, usage, vms, pendingVms, operations }) {
+  const verdict = replicas ? h('p', { class: 'figure good' }, 'Healthy') :
+    note('Waiting for the status of the replicas.');
+  return section('Health', problems.length === 0 && verdict,
+    h('ul', { class: 'problems' }, problems.map((each) => problemItem(each)),
+      notices.map((each) => problemItem(each, 'Notice: '))),
+    facts({
+      Nodes: number(usage.nodes),
+      VMs: number(vms),
+      Pending: link(number(pendingVms), 'activity'),
+      Operations: link(number(operations), 'activity'),
+    }, 'counts'));
 }
 
-function health(overview) {
-  const problems = [...overview.problems ?? [], ...(overview.clusterProblems ?? []).map(problemText)];
-  const { replicas, usage } = overview;
-  let verdict = h('p', { class: 'figure good' }, 'Healthy');
-  if (problems.length) {
-    verdict = h('ul', { class: 'bad' }, problems.map((problem) => h('li', {}, problem)));
-  } else if (!replicas) {
-    verdict = note('Waiting for the status of the replicas.');
-  }
-  return section('Health', verdict, facts({
-    Nodes: number(usage.nodes),
-    VMs: number(overview.vms),
-    Pending: link(number(overview.pendingVms), 'activity'),
-    Operations: link(number(overview.operations), 'activity'),
-  }, 'counts'));
-}
-
-function capacity({ cpu, memory, gpu, cordoned }) {
+function capacity({ cpu, memory, gpu, cordoned, unavailable }) {
   return section('Capacity', facts({
     vCPUs: bar(cpu.used, cpu.allocatable, milli),
     Memory: bar(memory.used, memory.allocatable, mib),
     GPUs: gpu && bar(gpu.used, gpu.allocatable, milli),
-  }), cordoned && note(`Cordoned nodes, included above: ${number(cordoned)}`));
+  }), cordoned && note(`Cordoned nodes, included above: ${number(cordoned)}`),
+  unavailable && note(`Fenced or otherwise unavailable nodes, included above: ${number(unavailable)}`));
 }
 
 function measuredLoad({ measuredCpu, measuredMemory, unmeasuredVms, nodesAboveThreshold }) {
@@ -78,52 +67,44 @@ export async function overviewView(query, route) {
     h('h1', {}, 'Overview'),
     columns(health(overview), capacity(overview.usage), measuredLoad(overview), section('Replicas', replicas)),
     columns(
-      trend('Placement rate', samples, 'placementsPerSecond', (rate) => `${number(rate)} VMs/s`),
+      trend('Placement rate', samples, 'placementsPerSecond', (rate) => `${rounded(rate)} VMs/s`),
       trend('Mean write latency', samples, 'writeLatencyUs', millis,
         p99Us && note(`Since the leader started: p50 ${millis(p50Us)}, p99 ${millis(p99Us)}`))),
-    map,
+    map.element,
   ];
 }
 
+function operationName({ name, object: { kind = 'MIGRATE', subject, tenant } }) {
+  if (kind === 'DRAIN' || kind === 'RECOVER') return linked(name, [subject]);
+  return ['MIGRATE', 'PLACE', 'DELETE'].includes(kind) ? linked(name, [], { name: subject, tenant }) : name;
+}
+
 const OPERATION_CELLS = {
-  ID: (operation) => operation.id,
-  Kind: ({ kind = 'MIGRATE' }) => enumText(kind),
-  Subject: ({ kind = 'MIGRATE', subject, tenant }) => {
-    if (kind === 'DRAIN' || kind === 'RECOVER') return nodeLink(subject);
-    return kind === 'MIGRATE' || kind === 'PLACE' ? vmLink(subject, tenant) : subject;
-  },
-  State: ({ state = 'RUNNING', blocked }) =>
-    h('span', { class: (blocked || state === 'FAILED') && 'bad' }, blocked ? 'blocked' : enumText(state)),
-  Progress: ({ done, total, failed }) => [bar(done, total), failed && `${number(failed)} failed`],
-  Age: (operation) => duration(operation.ageSeconds),
-  Reason: ({ blockedVm, blockedTenant, reason }) =>
-    prose(blockedVm && [vmLink(blockedVm, blockedTenant), ': '], reason),
+  Operation: operationName,
+  Age: ({ object }) => duration(object.ageSeconds),
+  State: ({ state, object: { blocked, blockedVm, blockedTenant, state: code } }) => prose(
+    h('span', { class: (blocked || code === 'FAILED') && 'bad' },
+      linked(state, [], { name: blockedVm, tenant: blockedTenant }))),
 };
 
-const MIGRATION_CELLS = {
-  VM: (step) => vmLink(step.vm, step.tenant),
-  From: (step) => nodeLink(step.source),
-  To: (step) => nodeLink(step.target),
-  Operation: (step) => step.operation,
-  State: ({ queued, awaitsOwner }) => (queued && 'queued') || (awaitsOwner ? 'awaits confirmation' : 'in progress'),
+const STEP_CELLS = {
+  Operation: ({ object }) => object.operation,
+  Step: ({ text, object: { vm, tenant, source, target } }) =>
+    prose(linked(text, [source, target], { name: vm, tenant })),
 };
 
 export async function activityView(query, route) {
-  const names = ['operations', 'migrations', 'pending', 'history', 'events'];
-  const [operations, migrations, pending, history, events] =
+  const names = ['operations', 'steps', 'pending', 'history', 'events'];
+  const [operations, steps, pending, history, events] =
     await Promise.all(names.map((name) => query(name, { page: route.parameters[name] })));
-  const pendingCells = {
-    ...VM_CELLS,
-    Priority: (vm) => vm.status?.options?.priority ?? 0,
-    Reason: (vm) => prose(vm.status?.message),
-  };
+  const advice = new Set(steps.steps?.flatMap((step) => step.advice ?? []));
   return [
     h('h1', {}, 'Activity'),
-    section('Operations', table(operations.operations, 'No operation is running.', OPERATION_CELLS),
-      pager(route, 'operations', operations)),
-    section('Migrations', table(migrations.migrations, 'No VM is migrating.', MIGRATION_CELLS),
-      pager(route, 'migrations', migrations)),
-    section('Pending VMs', table(pending.vms, 'No VM is pending.', pendingCells), pager(route, 'pending', pending)),
+    section('Operations', listing(route, 'operations', operations,
+      table(operations.operations, 'No operation is running.', OPERATION_CELLS))),
+    section('Steps', [...advice].map((text) => note(text)),
+      listing(route, 'steps', steps, table(steps.steps, 'No step is in progress.', STEP_CELLS))),
+    pendingSection(route, pending),
     section('Recently finished', table(history.operations, 'No operation has finished.', OPERATION_CELLS)),
     eventsSection(events),
   ];
@@ -133,8 +114,8 @@ const againstQuota = (used, limit, format) => (limit === undefined ? format(used
 
 function otherQuotas({ used: { others: used = {} }, quota: { others: limits = {} } }) {
   const valueOf = (map, name) => (Object.hasOwn(map, name) ? map[name] : undefined);
-  return lines(Object.keys({ ...used, ...limits }).sort().map((name) =>
-    [`${name}: `, againstQuota(valueOf(used, name), valueOf(limits, name), number)]));
+  return prose(lines(Object.keys({ ...used, ...limits }).sort().map((name) =>
+    [`${name}: `, againstQuota(valueOf(used, name), valueOf(limits, name), number)])));
 }
 
 export async function tenantsView(query, route) {
@@ -142,7 +123,7 @@ export async function tenantsView(query, route) {
   const cell = (field, format) => ({ used, quota }) => againstQuota(used[field], quota[field], format);
   return [
     h('h1', {}, 'Tenants'),
-    section('Use and quota', table(response.tenants, 'No tenant has VMs or a quota.', {
+    section('Use and quota', listing(route, 'page', response, table(response.tenants, 'No tenant has VMs or a quota.', {
       Tenant: ({ name }) => link(name, 'search', { tenant: name }),
       VMs: cell('vms', number),
       vCPUs: cell('vcpuMilli', milli),
@@ -150,7 +131,7 @@ export async function tenantsView(query, route) {
       Disk: cell('diskGib', gib),
       GPUs: cell('gpuMilli', milli),
       Other: otherQuotas,
-    }), note('An amount without a bar is unlimited.'), pager(route, 'page', response)),
+    })), note('An amount without a bar is unlimited.')),
   ];
 }
 
@@ -158,14 +139,14 @@ export async function poolsView(query, route) {
   const response = await query('pools', { page: route.parameters.page });
   return [
     h('h1', {}, 'Pools'),
-    section('Storage, networks and licences', table(response.pools, 'There are no pools.', {
-      Pool: ({ name }) => name,
-      Booked: ({ used, allocatable }) => againstQuota(used, allocatable, number),
-      Claims: ({ claims }) => number(claims),
-      Nodes: ({ nodes }) => number(nodes),
-      Selector: (pool) => pool.selector?.map(selector).join(', ') ?? 'all nodes',
-      'Default storage': ({ defaultStorage }) => (defaultStorage ? 'yes' : 'no'),
-    }), note('Storage is in GiB. An amount without a bar is unlimited.'), pager(route, 'page', response)),
+    section('Storage, networks and licences',
+      listing(route, 'page', response, table(response.pools, 'There are no pools.', {
+        Pool: ({ object }) => object.name,
+        Booked: ({ object }) => againstQuota(object.used, object.allocatable, number),
+        Claims: ({ object }) => number(object.claims),
+        Nodes: ({ object }) => number(object.nodes),
+        Selector: ({ summary }) => prose(summary),
+      })), note('Storage is in GiB. An amount without a bar is unlimited.')),
   ];
 }
 
@@ -178,7 +159,7 @@ const TRACKING_NOTES = {
 
 function hitRate({ hits = 0, misses = 0 }) {
   const lookups = Number(hits) + Number(misses);
-  return lookups === 0 ? '–' : `${number((100 * hits) / lookups)}% of ${number(lookups)}`;
+  return lookups === 0 ? '–' : `${percent(hits, lookups)}% of ${number(lookups)}`;
 }
 
 export async function memoryView(query) {
@@ -209,18 +190,14 @@ export async function memoryView(query) {
   ];
 }
 
-function ruleText({ kind = 'TOGETHER', key = 'node', maxSkew, preferred }) {
-  const skew = kind === 'SPREAD' && maxSkew > 1 ? `, skew ${maxSkew}` : '';
-  return `${enumText(kind)} by ${key}${skew}${preferred ? ' (preferred)' : ''}`;
-}
-
 export async function groupsView(query, route) {
   const response = await query('groups', { page: route.parameters.page });
-  return [h('h1', {}, 'Groups'), section('Placement groups', table(response.groups, 'There are no groups.', {
-    Group: (group) => group.name,
-    Tenant: (group) => group.tenant ?? 'shared',
-    Members: (group) => number(group.members),
-    Violated: ({ violatedRules }) => violatedRules && h('span', { class: 'bad' }, violatedRules),
-    Rules: (group) => prose(lines(group.rules.map(ruleText))),
-  }), pager(route, 'page', response))];
+  return [
+    h('h1', {}, 'Groups'),
+    section('Placement groups', listing(route, 'page', response, table(response.groups, 'There are no groups.', {
+      Group: ({ name, object }) => link(name, 'vms', { group: object.name, owner: object.tenant }),
+      Members: ({ object }) => number(object.members),
+      Rules: ({ summary, object }) => prose(h('span', { class: object.violatedRules && 'bad' }, summary)),
+    }))),
+  ];
 }

@@ -1,6 +1,6 @@
 // The heat map of nodes or racks. It is one tab stop, and the arrow keys move between its tiles.
 import { h } from './dom.js';
-import { field, form, href, link, note, number, pager } from './widgets.js';
+import { field, form, href, link, listing, note, number, percent } from './widgets.js';
 
 const RESOURCES = { cpu: 'CPU', memory: 'Memory', gpu: 'GPU' };
 const LEGEND = { 0: '0–20%', 1: '20–40%', 2: '40–60%', 3: '60–80%', 4: '80–100%', over: 'over', none: 'none' };
@@ -11,22 +11,21 @@ const zoneText = (map, zone) => groupText(map.outerLabel, zone);
 const rackText = (map, rack) => (map.innerLabel ? groupText(map.innerLabel, rack) : 'All');
 const mapHref = ({ resource, by, then }, parameters) => href('nodes', { resource, by, then, ...parameters });
 
-const shareOf = (amount) => (amount?.allocatable ? (amount.used ?? 0) / amount.allocatable : undefined);
+const percentOf = (amount) => (amount?.allocatable ? percent(amount.used ?? 0, amount.allocatable) : undefined);
 
 function heatOf(share) {
   if (share === undefined) return 'none';
-  return share > 1 ? 'over' : Math.min(4, Math.floor(share * 5));
+  return share > 100 ? 'over' : Math.min(4, Math.floor(share / 20));
 }
 
 function tile({ name = '', usage }, { zone = '', rack }, map) {
   const { resource } = map;
-  const share = shareOf(usage[resource]);
-  const percent = share === undefined ? '–' : Math.round(100 * share);
+  const share = percentOf(usage[resource]);
   const isNode = rack !== undefined;
   const states = ['cordoned', 'unavailable'].filter((state) => usage[state]);
   const label = [
     isNode ? name : `${rackText(map, name)}, ${number(usage.nodes)} nodes`,
-    share === undefined ? `no ${RESOURCES[resource]}` : `${RESOURCES[resource]} ${percent}%`,
+    share === undefined ? `no ${RESOURCES[resource]}` : `${RESOURCES[resource]} ${share}%`,
     ...states.map((state) => (isNode ? state : `${number(usage[state])} ${state}`)),
   ].join(', ');
   return h('a', {
@@ -35,22 +34,24 @@ function tile({ name = '', usage }, { zone = '', rack }, map) {
     title: label,
     'aria-label': label,
     tabindex: -1,
-  }, h('span', {}, name || '–'), percent);
+  }, h('span', {}, name || '–'), share ?? '–');
 }
 
 function tileSection(section, map) {
   const { zone = '', rack, tiles = [] } = section;
   const title = h('h3', {}, h('a', { href: mapHref(map, { zone }), tabindex: rack !== undefined && -1 },
-    zoneText(map, zone)), rack !== undefined && map.innerLabel && ` / ${rackText(map, rack)}`);
+    zoneText(map, zone)), rack !== undefined && map.innerLabel &&
+    [' / ', h('a', { href: mapHref(map, { zone, rack }), tabindex: -1 }, rackText(map, rack))]);
   return h('div', {}, title, h('div', { class: 'tiles' }, tiles.map((each) => tile(each, section, map))));
 }
 
 function zoneLink({ name = '', usage }, map) {
-  const share = shareOf(usage[map.resource]);
+  const share = percentOf(usage[map.resource]);
   return h('a', { class: `heat-${heatOf(share)}`, href: mapHref(map, { zone: name }) },
-    `${zoneText(map, name)}: ${number(usage.nodes)} nodes`, share !== undefined && `, ${Math.round(100 * share)}%`);
+    `${zoneText(map, name)}: ${number(usage.nodes)} nodes`, share !== undefined && `, ${share}%`);
 }
 
+// Also returns the title and the filter of the nodes that the route has zoomed in on.
 export async function heatMap(query, route) {
   const { zone, rack, page, by, then } = route.parameters;
   const resource = Object.hasOwn(RESOURCES, route.parameters.resource) ? route.parameters.resource : 'cpu';
@@ -65,19 +66,20 @@ export async function heatMap(query, route) {
   const tiles = h('div', { class: 'sections' }, sections.map((each) => tileSection(each, map)));
   tiles.querySelector('.tile')?.setAttribute('tabindex', 0);
   const unit = sections[0]?.rack === undefined ? map.innerLabel ?? map.outerLabel : 'node';
-  return h('section', {},
-    h('h2', {}, zone === undefined ? 'Heat map' :
-      [link('All nodes', 'nodes', { resource, by, then }), ` / ${zoneText(map, zone)}`]),
-    form('zone rack page', 'Group', field('Group by label', 'by', map.outerLabel),
+  const place = zone === undefined ? undefined :
+    zoneText(map, zone) + (rack === undefined || !map.innerLabel ? '' : ` / ${rackText(map, rack)}`);
+  const element = h('section', {},
+    h('h2', {}, place ? [link('All nodes', 'nodes', { resource, by, then }), ` / ${place}`] : 'Heat map'),
+    form('zone rack page rows', 'Group', field('Group by label', 'by', map.outerLabel),
       field('Then by', 'then', map.innerLabel)),
     h('div', { class: 'toolbar' }, h('nav', { 'aria-label': 'Resource' }, choices),
       h('div', { class: 'legend' }, legend, h('span', { class: 'heat-none cordoned' }, 'cordoned'), ' ',
         h('span', { class: 'heat-none unavailable' }, 'unavailable'))),
     zones && h('p', { class: 'zones' }, zones.map((each) => zoneLink(each, map))),
-    tiles,
+    listing(route, 'page', response, tiles),
     note(sections.length ? `Each tile is a ${unit}, with its percentage allocated.` :
-      'No nodes. Add some with blixardctl node register or blixardctl node import.'),
-    pager(route, 'page', response));
+      'No nodes. Add some with blixardctl node register or blixardctl node import.'));
+  return { element, place, filter: { by: map.outerLabel, then: map.innerLabel, zone, rack } };
 }
 
 // The tile that is closest to `from` on a line above (-1) or below (1).

@@ -2,21 +2,31 @@
 import { h } from './dom.js';
 import { heatMap } from './heat_map.js';
 import { VM_CELLS, cpuBar, memoryBar, nodeLoadCells, nodeState, vmLoadCells, vmState } from './objects.js';
-import { field, form, nodeLink, number, pager, prose, section, table } from './widgets.js';
+import { field, form, listing, nodeLink, number, prose, section, table } from './widgets.js';
 
 const NODE_STATES = ['ready', 'cordoned', 'unheard', 'silent', 'fenced', 'unhealthy', 'awaiting report'];
 const VM_STATES = ['running', 'starting', 'stopping', 'stopped', 'migrating', 'paused', 'failed'];
 
-const nodeTable = (response, sorting) => table(response.nodes, 'No node matches.', {
-  Node: (node) => nodeLink(node.name), State: nodeState, VMs: (node) => number(node.vms), vCPUs: cpuBar,
+const nodeTable = ({ nodes }, sorting) => table(nodes, 'No node matches.', {
+  Node: ({ object }) => nodeLink(object.name),
+  State: nodeState,
+  VMs: ({ object }) => number(object.vms),
+  vCPUs: cpuBar,
   Memory: memoryBar,
-  ...nodeLoadCells(response.nodeLoads),
+  ...nodeLoadCells(nodes),
 }, sorting);
 
 // A phone shows only the first columns.
-const vmTable = (response, sorting) => table(response.vms, 'No placed VM matches.', {
-  VM: VM_CELLS.VM, State: vmState, Node: (vm) => nodeLink(vm.nodeName), ...VM_CELLS, ...vmLoadCells(response.vmLoads),
+const vmTable = ({ vms }, sorting) => table(vms, 'No placed VM matches.', {
+  VM: VM_CELLS.VM, State: vmState, Node: ({ object }) => nodeLink(object.nodeName), ...VM_CELLS, ...vmLoadCells(vms),
 }, sorting);
+
+export const pendingSection = (route, response) => section('Pending VMs',
+  listing(route, 'pending', response, table(response.vms, 'No VM is pending.', {
+    ...VM_CELLS,
+    Priority: ({ object }) => object.status?.options?.priority ?? 0,
+    Reason: ({ object }) => prose(object.status?.message),
+  })));
 
 function filters({ q, label, state }, states) {
   const options = states.map((each) => h('option', { selected: each === state && '' }, each));
@@ -25,11 +35,11 @@ function filters({ q, label, state }, states) {
 }
 
 // An invalid filter is shown below its form, so that it can be corrected.
-async function filtered(query, route, name, states, show) {
+async function filtered(ask, route, states, show) {
   const { q, label, state, sort, rows } = route.parameters;
   try {
-    const response = await query(name, { q, label, state, sort, page: rows });
-    return [filters(route.parameters, states), show(response), pager(route, 'rows', response)];
+    const response = await ask({ q, label, state, sort, page: rows });
+    return [filters(route.parameters, states), listing(route, 'rows', response, show(response))];
   } catch (error) {
     if (error.status !== 400) throw error;
     return [filters(route.parameters, states), h('p', { class: 'bad', role: 'alert' }, error.message)];
@@ -38,32 +48,31 @@ async function filtered(query, route, name, states, show) {
 
 export async function nodesView(query, route) {
   const keys = { Node: 'name', VMs: 'vms', vCPUs: 'cpu', Memory: 'memory' };
-  const [map, nodes] = await Promise.all([heatMap(query, route),
-    filtered(query, route, 'nodes', NODE_STATES, (response) => nodeTable(response, { keys, route }))]);
-  const parts = [section('All nodes', nodes), map];
+  const map = await heatMap(query, route);
+  const nodes = await filtered((filter) => query('nodes', { ...filter, ...map.filter }), route, NODE_STATES,
+    (response) => nodeTable(response, { keys, route }));
+  const parts = [section(map.place ?? 'All nodes', nodes), map.element];
   // Someone who follows a tile wants the map.
-  return [h('h1', {}, 'Nodes'), route.parameters.zone === undefined ? parts : parts.reverse()];
+  return [h('h1', {}, 'Nodes'), map.place ? parts.reverse() : parts];
 }
 
 export async function vmsView(query, route) {
   const keys = { VM: 'name', Node: 'node', vCPUs: 'cpu', Memory: 'memory' };
-  const vms = await filtered(query, route, 'vms', VM_STATES, (response) => vmTable(response, { keys, route }));
-  return [h('h1', {}, 'VMs'), section('Placed VMs', vms)];
+  const { group, owner } = route.parameters;
+  const vms = await filtered((filter) => query('vms', { ...filter, group, owner }), route, VM_STATES,
+    (response) => vmTable(response, { keys, route }));
+  const title = group ? `Members of group ${owner ? `${owner}/` : ''}${group}` : 'Placed VMs';
+  return [h('h1', {}, 'VMs'), section(title, vms)];
 }
 
 export async function searchView(query, route) {
-  const { q = '', tenant } = route.parameters;
-  const [nodes, vms, pending] = await Promise.all([
-    tenant === undefined && query('nodes', { q, page: route.parameters.nodes }),
-    query('vms', { q, tenant, page: route.parameters.vms }),
-    tenant === undefined && query('pending', { q, page: route.parameters.pending }),
-  ]);
+  const { tenant, q = tenant ? `${tenant}/` : '' } = route.parameters;
+  const [nodes, vms, pending] = await Promise.all(
+    ['nodes', 'vms', 'pending'].map((name) => query(name, { q, page: route.parameters[name] })));
   return [
-    h('h1', {}, tenant === undefined ? `Search: ${q}` : `Tenant ${tenant}`),
-    nodes && section('Nodes', nodeTable(nodes), pager(route, 'nodes', nodes)),
-    section('VMs', vmTable(vms), pager(route, 'vms', vms)),
-    pending.vms && section('Pending VMs',
-      table(pending.vms, '', { ...VM_CELLS, Reason: (vm) => prose(vm.status?.message) }),
-      pager(route, 'pending', pending)),
+    h('h1', {}, tenant ? `Tenant ${tenant}` : `Search: ${q}`),
+    !q.includes('/') && section('Nodes', listing(route, 'nodes', nodes, nodeTable(nodes))),
+    section('VMs', listing(route, 'vms', vms, vmTable(vms))),
+    pending.totalRows && pendingSection(route, pending),
   ];
 }

@@ -2,28 +2,30 @@
 // fields with a default value are missing.
 import { h, svg } from './dom.js';
 
-const FORMAT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 1 });
-const FINE_FORMAT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 3 });
-
-export const number = (value = 0) => (Math.abs(value) < 1 ? FINE_FORMAT : FORMAT).format(value);
+// These are exact: three decimals tell any two amounts of MiB apart.
+const EXACT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 3 });
+export const number = (value = 0) => EXACT.format(value);
 export const milli = (value = 0) => number(value / 1000);
 export const gib = (value = 0) => `${number(value)} GiB`;
-export const mib = (value = 0) => bytes(value * 2 ** 20);
-export const millis = (microseconds) => `${number(microseconds / 1000)} ms`;
+export const mib = (value = 0) => gib(value / 1024);
+
+// For measurements, which nobody compares with a limit.
+export const rounded = (value) => number(Math.abs(value) < 1 ? value : Math.round(value * 10) / 10);
+export const millis = (microseconds) => `${rounded(microseconds / 1000)} ms`;
+
+// Only all of `whole` is 100.
+export const percent = (part, whole) => (part > whole ? Math.ceil : Math.floor)((100 * part) / whole);
 
 export function bytes(value = 0) {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
   const power = Math.min(Math.floor(Math.log2(Math.max(1, Math.abs(value))) / 10), units.length - 1);
-  return `${number(value / 1024 ** power)} ${units[power]}`;
+  return `${rounded(value / 1024 ** power)} ${units[power]}`;
 }
 
 export function duration(seconds = 0) {
   if (seconds < 120) return `${Math.round(seconds)} s`;
   return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 }
-
-// "VM_STATE_RUNNING" becomes "running".
-export const enumText = (name) => name.replace('VM_STATE_', '').replaceAll('_', ' ').toLowerCase();
 
 // Parameters that are undefined are left out.
 export function encode(parameters) {
@@ -34,7 +36,18 @@ export function encode(parameters) {
 export const href = (view, parameters = {}) => `#/${view}${encode(parameters)}`;
 export const link = (text, view, parameters) => h('a', { href: href(view, parameters) }, text);
 export const nodeLink = (name) => name && link(name, 'node', { name });
-export const vmLink = (name, tenant) => name && link(name, 'vm', { tenant, name });
+export const vmLink = (text, { tenant, name, id }) => link(text, 'vm', { tenant, name, id });
+
+// Returns `text` with links on the first mention of `vm` and of each of `nodes`.
+export function linked(text, nodes, vm = {}) {
+  const unlinked = new Set(nodes);
+  let vmNames = vm.name ? [vm.name, `${vm.tenant ?? 'default'}/${vm.name}`] : [];
+  return text.split(/([\w./-]+)/).map((word) => {
+    if (!vmNames.includes(word)) return unlinked.delete(word) ? nodeLink(word) : word;
+    vmNames = [];
+    return vmLink(word, vm);
+  });
+}
 
 export const section = (title, ...content) => h('section', {}, h('h2', {}, title), content);
 export const columns = (...sections) => h('div', { class: 'columns' }, sections);
@@ -59,20 +72,26 @@ function sortHeading(heading, key, route) {
     link(heading, route.view, { ...route.parameters, sort: next, rows: undefined }));
 }
 
-// `cells` maps each heading to a function of the row and its index, and `sorting.keys` some of them to a sort key.
+// `cells` maps each heading to a function of the row, and `sorting.keys` some of them to a sort key.
 export function table(rows = [], empty, cells, sorting = { keys: {} }) {
   if (rows.length === 0) return note(empty);
   const headings = Object.keys(cells).map((heading) => (sorting.keys[heading] ?
     sortHeading(heading, sorting.keys[heading], sorting.route) : h('th', { scope: 'col' }, heading)));
-  const body = rows.map((row, index) => h('tr', {}, Object.values(cells).map((cell) => h('td', {}, cell(row, index)))));
+  const body = rows.map((row) =>
+    h('tr', {}, Object.entries(cells).map(([heading, cell]) => h('td', { 'data-heading': heading }, cell(row)))));
   return h('div', { class: 'scroll' }, h('table', {}, h('thead', {}, h('tr', {}, headings)), h('tbody', {}, body)));
 }
 
-// Links to other pages of one listing, whose position is the route's parameter `name`.
-export function pager(route, name, response) {
-  const to = (text, page) => link(text, route.view, { ...route.parameters, [name]: page });
-  return h('p', { class: 'pager' }, route.parameters[name] && to('First page'),
-    response.nextPage && to('Next page', response.nextPage));
+// One page of a listing, whose position is the route's parameter `name`. Its links never change places.
+export function listing(route, name, response, content) {
+  const { previousPage, nextPage, totalRows, rowsBefore = 0, rowsOnPage } = response;
+  const to = (text, exists, page) =>
+    h('a', { href: exists && href(route.view, { ...route.parameters, [name]: page }) }, text);
+  const row = (offset) => number(Number(rowsBefore) + Number(offset));
+  const range = rowsOnPage ? `${row(1)}–${row(rowsOnPage)}` : 0;
+  return h('div', { class: 'listing' }, (previousPage || nextPage) && h('p', { class: 'pager' },
+    to('First', previousPage), to('Previous', previousPage, previousPage), to('Next', nextPage, nextPage),
+    h('span', {}, `${range} of ${number(totalRows)}`)), content);
 }
 
 export const field = (label, name, value, placeholder) => h('label', {}, label,

@@ -1,26 +1,25 @@
-"""The dashboard in headless Chromium. Screenshots go to the test's undeclared outputs."""
-import os
+"""The dashboard in headless Chromium."""
+import itertools
 import re
-import shutil
 import signal
 from concurrent.futures import ThreadPoolExecutor
 
-from selenium import webdriver
-from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.actions.action_builder import ActionBuilder
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from cluster import SMALL, TOKENS, eventually
-from dashboard_cluster import MARKUP, DashboardTest
+import browser
+from cluster import SMALL, TINY, TOKENS, eventually
+from dashboard_cluster import MARKUP
 
 SHOWN_MARKUP = MARKUP.replace("\u202e", r"\u202e").replace("\n", r"\u000a")
 VIEWS = {
     "": "Healthy",
     "nodes?resource=gpu": "All nodes",
     "vms?sort=-memory": "Trainer",
-    "groups": "Groups",
+    "groups": "anti-affinity",
     "pools": "0 of 500",
-    "node?name=gpu-1": "T4 failed",
+    "node?name=gpu-1": "T4, 0/1 used, failed",
     "vm?tenant=shop&name=Trainer": "gpu-1",
     "search?q=1": "web-1",
     "activity": "awaits confirmation",
@@ -29,56 +28,28 @@ VIEWS = {
 }
 
 
-class BrowserTest(DashboardTest):
-    def setUp(self):
-        options = webdriver.ChromeOptions()
-        options.binary_location = shutil.which("chromium")
-        options.accept_insecure_certs = True
-        options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-        for flag in ("headless", "disable-gpu", "disable-quic", "no-first-run", "disable-background-networking",
-                     "disable-component-update", "disable-sync", "no-proxy-server", "window-size=1280,900",
-                     *(["no-sandbox"] if os.geteuid() == 0 else [])):
-            options.add_argument(f"--{flag}")
-        self.browser = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
-        self.addCleanup(self.browser.quit)
-
-    def evaluate(self, expression):
-        return self.browser.execute_script(f"return {expression}")
-
-    def await_text(self, text, selector="main"):
-        visible = f"document.querySelector('{selector}:not([hidden])')?.innerText ?? ''"
-        eventually(lambda: text in self.evaluate(visible))
-
-    def open(self, route, text):
-        self.browser.get(self.url(f"/#/{route}"))
-        self.await_text(text)
-
-    def press(self, *keys):
-        webdriver.ActionChains(self.browser).send_keys(*keys).perform()
-
+class NavigationTest(browser.BrowserTest):
     def focused(self):
         return self.evaluate("document.activeElement.ariaLabel") or ""
 
     def count_tiles(self):
         return self.evaluate("document.querySelectorAll('.tile').length")
 
-    def resize(self, width: int) -> None:
-        self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
-            "width": width, "height": 900, "deviceScaleFactor": 1, "mobile": width < 500})
-
-    def screenshot(self, name):
-        if directory := os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR"):
-            self.browser.save_screenshot(f"{directory}/{name}.png")
+    def is_in_window(self, selector: str) -> bool:
+        top = self.evaluate(f"document.querySelector('{selector}').getBoundingClientRect().top")
+        return 0 <= top < self.evaluate("window.innerHeight")
 
     def test_every_view_fits_a_desktop_and_a_phone_without_errors(self):
         self.start(1)
         self.fill()
         self.client.set_pool(name="ceph", capacity=500)
-        for width in (1280, 360):
+        self.ctl("group add db --apart node")
+        for width, scheme in itertools.product((1280, 360), ("light", "dark")):
             self.resize(width)
+            self.use_scheme(scheme)
             for route, text in VIEWS.items():
                 self.open(route, text)
-                self.screenshot(f"{route.split('?')[0] or 'overview'}-{width}")
+                self.screenshot(f"{route.split('?')[0] or 'overview'}-{width}-{scheme}")
                 self.assertLessEqual(self.evaluate("document.documentElement.scrollWidth"), width, route)
                 self.assertNotRegex(self.evaluate("document.body.innerText"), r"undefined|NaN|\[object", route)
         self.assertEqual(self.browser.get_log("browser"), [])
@@ -108,7 +79,7 @@ class BrowserTest(DashboardTest):
         self.fill()
         self.open("vm?tenant=shop&name=Trainer", f"note={SHOWN_MARKUP}")
         self.open("search?q=<img src=x>", "Search: <img src=x>")
-        self.open("node?name=<img src=x>", 'node "<img src=x>" not found')
+        self.open("node?name=<img src=x>", 'got "<img src=x>"')
         self.open("nodes", f"Rack {SHOWN_MARKUP}")
         self.browser.find_element(By.CSS_SELECTOR, "h3 a").click()
         self.await_text(f"All nodes / Zone {SHOWN_MARKUP}")
@@ -154,7 +125,7 @@ class BrowserTest(DashboardTest):
         self.open("nodes", "Zone z1: 350 nodes")
         self.screenshot("zones")
         self.assertEqual(self.count_tiles(), 600)
-        self.browser.find_elements(By.LINK_TEXT, "Next page")[-1].click()  # the map's, below the table's
+        self.browser.find_elements(By.LINK_TEXT, "Next")[-1].click()  # the map's, below the table's
         eventually(lambda: self.count_tiles() == 100)
         self.browser.find_element(By.PARTIAL_LINK_TEXT, "Zone z1: 350 nodes").click()
         self.await_text("Each tile is a node")
@@ -174,7 +145,7 @@ class BrowserTest(DashboardTest):
         for address in others:
             self.kill(address)
         self.await_text("may be stale", "#stale")
-        self.await_text("There is no leader")
+        self.await_text("no leader")
 
     def test_token_signs_in(self):
         self.start_with_tls()
@@ -188,4 +159,83 @@ class BrowserTest(DashboardTest):
         self.browser.refresh()
         self.await_text("Capacity")
         self.browser.find_element(By.ID, "sign-out").click()
+        self.await_text("Sign in", "#login")
+        self.browser.refresh()
         self.await_text("authentication required", "#login")
+
+    def test_signing_out_and_in_need_no_response(self) -> None:
+        self.start_with_tls()
+        self.add_node("secret", "z", "r")
+        self.browser.get(self.url("/#/nodes"))
+        self.await_text("authentication required", "#login")
+        self.press(TOKENS["viewer"], Keys.ENTER)
+        self.await_text("secret")
+        replica = self.replicas[self.addresses[0]]
+        replica.send_signal(signal.SIGSTOP)
+        self.assertNotIn("secret", self.browser.execute_script(
+            "document.getElementById('sign-out').click(); return document.documentElement.outerHTML"))
+        self.press(TOKENS["viewer"], Keys.ENTER)
+        self.await_text("Retrying", "#stale")
+        replica.send_signal(signal.SIGCONT)
+        self.await_text("secret")
+
+    def test_pager_stays_under_the_pointer_and_back_returns_to_the_row(self) -> None:
+        self.start(1)
+        self.add_node("n", "z", "r")
+        self.client.place_vms(vms=[{"name": f"v{i:03}", "resources": TINY} for i in range(160)])
+        self.open("vms?sort=name", "1–50 of 160")
+        self.await_text("Live", "#source")
+        self.evaluate("window.scrollTo(0, document.body.scrollHeight)")
+        spot = self.evaluate("document.querySelector('.pager a:last-of-type').getBoundingClientRect()")
+        for rows in ("51–100", "101–150"):
+            self.evaluate("window.scrollTo(0, document.body.scrollHeight)")
+            mouse = ActionBuilder(self.browser)
+            mouse.pointer_action.move_to_location(spot["x"] + 5, spot["y"] + 5).click()
+            mouse.perform()
+            self.await_text(f"{rows} of 160")
+            self.assertTrue(self.is_in_window("tbody tr"))
+        self.screenshot("pager")
+        self.follow("Previous", "51–100 of 160")
+
+        self.evaluate("window.scrollTo(0, document.body.scrollHeight)")
+        position = self.evaluate("window.scrollY")
+        self.follow("v099", "VM v099")
+        self.browser.back()
+        eventually(lambda: self.evaluate("window.scrollY") == position)
+        self.follow("First", "1–50 of 160")
+
+    def test_tile_of_a_rack_leads_to_its_nodes(self) -> None:
+        self.start(1)
+        with ThreadPoolExecutor(16) as pool:
+            list(pool.map(lambda i: self.add_node(f"n{i}", "z", f"r{i // 40}"), range(640)))
+        self.open("nodes", "Each tile is a rack")
+        self.browser.find_element(By.CSS_SELECTOR, "[aria-label^='Rack r2,']").click()
+        self.await_text("All nodes / Zone z / Rack r2")
+        eventually(lambda: self.is_in_window(".tile") and self.evaluate("document.activeElement.tagName") == "MAIN")
+        self.assertCountEqual(self.texts("td:first-child"), [f"n{i}" for i in range(80, 120)])
+        self.screenshot("rack")
+
+    def test_tiles_show_whole_names_and_the_fullest_stands_out(self) -> None:
+        self.start(1)
+        names = [f"frankfurt-hall-7-row-12-position-{i}" for i in (1, 2)]
+        for name in names:
+            self.add_node(name, "z", "r")
+        self.client.create_vm(name="v", resources={**SMALL, "vcpu_milli": 63_900}, node=names[1])
+        self.open("nodes", f"{names[1]}\n99")
+        self.assertTrue(self.evaluate("""[...document.querySelectorAll('.tile span')]
+            .every((each) => each.scrollWidth <= each.clientWidth)"""))
+        for scheme in ("light", "dark"):
+            self.use_scheme(scheme)
+            card, empty, full = (sum(map(int, re.findall(r"\d+", self.evaluate(
+                f"getComputedStyle(document.querySelector('{each}')).backgroundColor"))))
+                for each in ("section", ".tile.heat-0", ".tile.heat-4"))
+            self.assertGreater(abs(full - card), 3 * abs(empty - card), scheme)
+
+    def test_wrapped_rows_have_a_heading_above_each_cell(self) -> None:
+        self.start(1)
+        self.ctl("group add db --apart node")
+        self.resize(390)
+        self.open("groups", "anti-affinity")
+        self.assertFalse(self.browser.find_element(By.TAG_NAME, "thead").is_displayed())
+        self.assertEqual(self.evaluate("""[...document.querySelectorAll('td')]
+            .map((each) => getComputedStyle(each, '::before').content)"""), ['"Group"', '"Members"', '"Rules"'])
