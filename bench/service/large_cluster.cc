@@ -92,7 +92,7 @@ void LargeCluster::AddPendingVms(int count) {
 }
 
 double LargeCluster::MeasurePlacements(std::chrono::milliseconds time) {
-  return load_.Run(kClients, time).value().calls_per_second;
+  return RunLoad(kClients, time).calls_per_second;
 }
 
 void LargeCluster::PlaceAndDelete(uint64_t number, UnaryLoad::Ended ended) {

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "bench/service/unary_load.h"
 #include "rpc/client/placement_client.h"
@@ -27,6 +28,13 @@ class LargeCluster {
   // Returns placements per second. Each of 64 clients creates a VM and then deletes it.
   double MeasurePlacements(std::chrono::milliseconds time);
 
+  // The same load with any number of clients. A call is both writes.
+  Measured RunLoad(int clients, std::chrono::milliseconds time) {
+    return load_.Run(clients, time).value();
+  }
+
+  // The leader is the first.
+  std::vector<rpc::DevCluster::Member> members() const { return cluster_->members(); }
   std::string leader_http() const { return cluster_->members().front().http; }
 
  private:
