@@ -129,7 +129,7 @@ TEST_F(DatabaseCopyTest, ErrorOfABrokenTransferIsWithdrawnOnceTheNextOneProgress
   EXPECT_EQ(group_.CountSnapshots(3), 0U);
 }
 
-// From the first copy, it would be a voter again that has forgotten its votes.
+// From the first copy, it would replay the time in which it was a voter, without its votes.
 TEST_F(DatabaseCopyTest, VoterThatIsAddedAgainGetsNoCopyFromBeforeItsRemoval) {
   BreakTransfer();
   group_.Start(4);  // it waits for the same copy
@@ -137,11 +137,13 @@ TEST_F(DatabaseCopyTest, VoterThatIsAddedAgainGetsNoCopyFromBeforeItsRemoval) {
   group_.Change({.type = MemberChangeType::kAddLearner, .id = ReplicaId{4}});
   group_.Tick(5);
   group_.Change({.type = MemberChangeType::kRemove, .id = ReplicaId{3}});
+  const LogIndex removal = group_.Status(1).node.configuration_index;
   group_.machine(3).database.rows = {};
   group_.RestartOn(3, {});
   group_.Change({.type = MemberChangeType::kAddLearner, .id = ReplicaId{3}});
   group_.machine(3).holds_applies = true;
   ASSERT_TRUE(group_.TickUntil([&] { return group_.CountSnapshots(3) == 1; }));
+  EXPECT_GE(group_.Status(3).node.snapshot_index, removal);
   EXPECT_FALSE(group_.Status(3).node.configuration.HasVoter(ReplicaId{3}));
 }
 
