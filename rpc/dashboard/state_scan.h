@@ -28,15 +28,17 @@ void ScanState(const scheduler::PlacementStateMachine& machine, const auto& step
 // Calls `visit(state, record)` for each record of the kind.
 void ScanRecords(const scheduler::PlacementStateMachine& machine, scheduler::RecordKind kind,
                  const auto& visit) {
+  // A submission can have as many VMs as one hold of the lock should cover.
+  const int limit = kind == scheduler::RecordKind::kSubmission ? 1 : kStepsPerLock;
   uint64_t next = 0;
   const auto run = [&](const scheduler::ClusterState& state, raft::LogIndex) {
     int steps = 0;
     state.lifecycle().records().Scan(kind, next, [&](const scheduler::stored::Record& record) {
       visit(state, record);
       next = record.id() + 1;
-      return ++steps < kStepsPerLock;
+      return ++steps < limit;
     });
-    return steps == kStepsPerLock;
+    return steps == limit;
   };
   while (machine.Read(run)) {
   }

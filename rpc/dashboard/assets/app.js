@@ -8,6 +8,7 @@ import { encode, href } from './widgets.js';
 const POLL_MS = 2000;
 const SCAN_POLL_MS = 10000;  // these parameters make the replica's scan of all nodes or VMs slower
 const SCANS = ['q', 'tenant', 'label', 'state', 'sort', 'group'];
+const SCAN_ROWS = 10000;  // so does a list of more rows
 const TIMEOUT_MS = 5000;
 const TOKEN_KEY = 'blixard-token';
 
@@ -117,7 +118,8 @@ async function refresh() {
     showError(error);
   }
   signOut.hidden = !sessionStorage.getItem(TOKEN_KEY);
-  const scans = route.view !== 'vm' && SCANS.some((name) => route.parameters[name]);
+  const scans = route.view !== 'vm' && SCANS.some((name) => route.parameters[name]) ||
+    responses.some((response) => response.totalRows > SCAN_ROWS);
   if (login.hidden && !document.hidden) timer = setTimeout(refresh, scans ? SCAN_POLL_MS : POLL_MS);
 }
 

@@ -78,7 +78,7 @@ export async function heatMap(query, route) {
     zones && h('p', { class: 'zones' }, zones.map((each) => zoneLink(each, map))),
     listing(route, 'page', response, tiles),
     note(sections.length ? `Each tile is a ${unit}, with its percentage allocated.` :
-      'No nodes. Add some with blixardctl node register or blixardctl node import.'));
+      place ? 'No node matches.' : 'No nodes. Add some with blixardctl node register or blixardctl node import.'));
   return { element, place, filter: { by: map.outerLabel, then: map.innerLabel, zone, rack } };
 }
 

@@ -2,7 +2,7 @@
 // fields with a default value are missing.
 import { h, svg } from './dom.js';
 
-// These are exact: three decimals tell any two amounts of MiB apart.
+// As in blixardctl: exact for vCPUs, and to about one MiB for memory.
 const EXACT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 3 });
 export const number = (value = 0) => EXACT.format(value);
 export const milli = (value = 0) => number(value / 1000);
