@@ -234,7 +234,8 @@ class Scenarios:
         db, archive = Vm(self.lab, "db"), Vm(self.lab, "archive")
         archive.do("stop")
         db.says("disks: +on a local file system")
-        await_output("cluster problems", r"(?s)cannot be recovered.*: 2\..*db: .*pool set NAME --nodes SELECTOR --default-storage")
+        await_output("cluster problems",
+                     r"(?s)cannot be recovered.*: 2\..*db: .*pool set NAME --nodes SELECTOR --default-storage")
         await_output("cluster capacity", "archive +it has local disks")
         for _ in db, archive:
             shell(await_output("node drain a --fallback restart", r"local disks.* run (blixardctl .* --eviction stop)"))
