@@ -227,8 +227,9 @@ void AddClusterAutomation(CLI::App& cluster, CommandContext& context) {
       "release-restored", "Let the pending requests of a restored backup start");
   flags->run.AddDryRun(release);
   release.footer(
-      "They wait while a node has not reported or runs an unknown guest, because that guest may be "
-      "one of them. First cancel those that are running already.\n\nExample:\n"
+      "After a restore or a forced quorum, they wait for this command, because they may have been "
+      "placed or cancelled since. First cancel those. With --no-hold, they wait only while a node "
+      "has not reported or runs an unknown guest.\n\nExample:\n"
       "  blixardctl cluster release-restored");
   RunStep(release, flags, context, ReleaseRestored);
 }
