@@ -34,7 +34,8 @@ HostStatus AddStorageHealth(HostStatus host, const StorageStatus& storage,
     for (const auto& [name, fault] : storage.faults) faults.insert(fault);
   } else {
     for (TemplateStatus& each : *host.templates) {
-      if (storage.faults.contains(each.name)) each.problem = storage.faults.at(each.name);
+      each.has_storage_fault = storage.faults.contains(each.name);
+      if (each.has_storage_fault) each.problem = storage.faults.at(each.name);
     }
   }
   // The storage comes first, as the likely cause of the host's other problem.

@@ -24,6 +24,7 @@ struct TemplateStatus {
   bool is_outdated = false;                 // a program is a copy of an example of 0.3.0
   std::vector<std::string> literal_macs{};  // addresses that every VM of the template would get
   std::vector<std::string> tenants{};       // that may use it; empty: all
+  bool has_storage_fault = false;           // `problem` is from StorageStatus::faults
 
   bool operator==(const TemplateStatus&) const = default;
 };

@@ -80,7 +80,7 @@ std::string DescribeExcess(const scheduler::Fleet& fleet, size_t row) {
 std::string DescribeUnusableTemplates(const scheduler::stored::HostRecord& host) {
   std::vector<std::string> unusable;
   for (const scheduler::stored::HostRecord::Template& each : host.templates()) {
-    if (!each.problem().empty()) unusable.push_back(each.name() + ": " + each.problem());
+    if (each.storage_failed()) unusable.push_back(each.name() + ": " + each.problem());
   }
   return scheduler::ShortenText(absl::StrJoin(unusable, "; "));
 }

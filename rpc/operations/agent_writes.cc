@@ -94,6 +94,7 @@ void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleReque
       }
       continue;
     }
+    added.set_storage_failed(each.storage_failed());
     added.set_problem(++problems <= scheduler::kMaxTemplateProblems
                           ? scheduler::ShortenText(each.problem())
                           : "it is invalid");

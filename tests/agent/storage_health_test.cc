@@ -21,6 +21,7 @@ class StorageHealthTest : public ::testing::Test {
 TEST_F(StorageHealthTest, FaultThatNoRunningGuestUsesBlocksOnlyItsTemplate) {
   HostStatus want = host_;
   want.templates->front().problem = "/old hangs";
+  want.templates->front().has_storage_fault = true;
   EXPECT_EQ(Judge({{.template_name = "web"}, {.is_stopped = true, .template_name = "old"}}), want);
 }
 

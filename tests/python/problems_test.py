@@ -64,7 +64,8 @@ class ProblemsTest(ClusterTest):
 
     def test_unusable_template(self):
         def join(problem):
-            host = {"templates": [{"name": "archive", "problem": problem}, {"name": "web"}]}
+            host = {"templates": [{"name": "archive", "problem": problem, "storage_failed": bool(problem)},
+                                  {"name": "draft", "problem": "invalid XML"}, {"name": "web"}]}
             self.call(self.addresses[0], "Nodes/JoinNode", v1.JoinNodeRequest(node="a", host=host), v1.JoinNodeResponse)
 
         join("its storage hangs")

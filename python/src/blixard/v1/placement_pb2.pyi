@@ -369,15 +369,16 @@ class HostStatus(_message.Message):
     class Capability(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class Template(_message.Message):
-        __slots__ = ["literal_macs", "name", "outdated", "prepares", "problem", "releases", "tenants"]
+        __slots__ = ["literal_macs", "name", "outdated", "prepares", "problem", "releases", "storage_failed", "tenants"]
         literal_macs: _containers.RepeatedScalarFieldContainer[str]
         name: str
         outdated: bool
         prepares: bool
         problem: str
         releases: bool
+        storage_failed: bool
         tenants: _containers.RepeatedScalarFieldContainer[str]
-        def __init__(self, *, name: _Optional[str] = ..., prepares: bool = ..., releases: bool = ..., problem: _Optional[str] = ..., outdated: bool = ..., literal_macs: _Optional[_Iterable[str]] = ..., tenants: _Optional[_Iterable[str]] = ...) -> None: ...
+        def __init__(self, *, name: _Optional[str] = ..., prepares: bool = ..., releases: bool = ..., problem: _Optional[str] = ..., outdated: bool = ..., literal_macs: _Optional[_Iterable[str]] = ..., tenants: _Optional[_Iterable[str]] = ..., storage_failed: bool = ...) -> None: ...
     CAPABILITY_UNSPECIFIED: HostStatus.Capability
     HUGE_PAGES: HostStatus.Capability
     MAC_PREFIX: HostStatus.Capability
