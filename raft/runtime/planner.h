@@ -39,10 +39,9 @@ class Planner {
   // payload aborts the process. Only between BeginTerm and EndTerm. `requests` is not empty, and
   // every request fits alone (ReplicaConfig::max_request_bytes).
   //
-  // A decision can be far larger than its request, and must never be cut. So choose, undo what
-  // choosing changed, check the decision's size, and then book it in the planned state with the
-  // code that every replica runs. Replace a decision that is too large by a refusal, which takes
-  // the request and changes nothing. examples/cluster_daemon does this.
+  // A decision can be far larger than its request, and must never be cut. So check its size
+  // before you keep its changes in the planned state. Replace a decision that is too large by a
+  // refusal, which takes the request and changes nothing. examples/cluster_daemon does this.
   virtual size_t Plan(LogIndex index, absl::Span<const absl::string_view> requests,
                       memory::Buffer& payload) = 0;
 

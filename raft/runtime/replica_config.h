@@ -88,7 +88,7 @@ struct ReplicaConfig {
   // entries. async_tasks overrides it.
   bool inline_applies = false;
   // For a DurableStateMachine: a snapshot only syncs its database, unless a peer needs the state.
-  // Once it has been set, the replica's directory needs this option, and release 0.6.0 or later.
+  // Once it has been set, the replica's directory needs this option.
   bool checkpoints = false;
   // A leader keeps the log on disk for a peer that is sent a snapshot, and feeds the peer from
   // there until it has caught up. With this option, it also keeps the log for every absent or slow
@@ -102,7 +102,7 @@ struct ReplicaConfig {
   // once a voter that is no tie-breaker is fit and has caught up. `priority` is ignored.
   bool tie_breaker = false;
   // A follower or learner sends its proposals to the leader, which must set this too. Each is
-  // executed at most once, and ends within ten election timeouts. See docs/raft.md.
+  // executed at most once, and can wait as long as one at the leader. See docs/raft.md.
   bool forwards_proposals = false;
 
   // InvalidArgument naming the field, what is wanted and what was given.
