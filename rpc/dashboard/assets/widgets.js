@@ -9,7 +9,7 @@ export const milli = (value = 0) => number(value / 1000);
 export const gib = (value = 0) => `${number(value)} GiB`;
 export const mib = (value = 0) => gib(value / 1024);
 
-// For measurements, which nobody compares with a limit.
+// For measurements, which are not compared with a quota or a capacity.
 export const rounded = (value) => number(Math.abs(value) < 1 ? value : Math.round(value * 10) / 10);
 export const millis = (microseconds) => `${rounded(microseconds / 1000)} ms`;
 
