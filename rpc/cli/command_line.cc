@@ -14,7 +14,7 @@
 namespace blixard::rpc {
 namespace {
 
-constexpr char kVersion[] = "0.7.0";
+constexpr char kVersion[] = "0.8.0";
 constexpr int kOutputLost = 1;
 constexpr int kWrongUsage = 2;
 
