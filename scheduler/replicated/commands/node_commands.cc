@@ -92,7 +92,11 @@ Result UpdateNode(Editor& editor) {
     if (!valid.ok()) return ResultOfUpdate(valid);
     KeepNewerAttributes(
         before, {.kept_traits = editor.request().kept_traits, .cells = node.cells.size()}, node);
+    node.cordoned = node.cordoned || before.cordoned;
   }
+  // The request cannot tell an omitted disk_gib from 0.
+  if (node.capacity.disk_gib == 0 && !node.disk_unknown)
+    node.capacity.disk_gib = editor.fleet().spec(id).capacity.disk_gib;
   if (const absl::Status owned = SettleOwner({}, editor.fleet().spec(id).labels, node.labels);
       !owned.ok())
     return Refuse(OutcomeCode::kBadArgument, owned.message());

@@ -45,6 +45,36 @@ TEST_F(PatchesTest, NodeKeepsWhatIsNotNamed) {
   EXPECT_EQ(Text(node().traits()), "cordoned: true");
 }
 
+TEST_F(PatchesTest, UpdateNodeLiftsACordonOnlyOnRequest) {
+  AddNode("a");
+  Must<v1::UpdateNodeRequest>("name: 'a' traits {cordoned: true}");
+  Must<v1::UpdateNodeRequest>("name: 'a' traits {labels {key: 'rack' value: '7'}}");
+  EXPECT_EQ(Text(node().traits()), R"(labels { key: "rack" value: "7" } cordoned: true)");
+  Must<v1::UpdateNodeRequest>("name: 'a' traits {} cordoned: false");
+  EXPECT_EQ(Text(node().traits()), "");
+}
+
+TEST_F(PatchesTest, UpdateNodeKeepsAnOmittedDisk) {
+  AddNode("a");
+  Must<v1::UpdateNodeRequest>("name: 'a' capacity {vcpu_milli: 8 memory_mib: 8 disk_gib: 50}");
+  Must<v1::UpdateNodeRequest>("name: 'a' capacity {vcpu_milli: 9 memory_mib: 9}");
+  EXPECT_EQ(Text(node().capacity()), "vcpu_milli: 9 memory_mib: 9 disk_gib: 50");
+  Must<v1::UpdateNodeRequest>(
+      "name: 'a' capacity {vcpu_milli: 9 memory_mib: 9} traits {disk_unknown: true}");
+  EXPECT_EQ(Text(node().capacity()), "vcpu_milli: 9 memory_mib: 9");
+}
+
+TEST_F(PatchesTest, UpdateVmKeepsAnOmittedDisk) {
+  AddNode("a");
+  EXPECT_EQ(PatchNode("capacity {disk_gib: 50}"), "");
+  Create("v");
+  Must<v1::UpdateVmRequest>("name: 'v' resources {vcpu_milli: 4 memory_mib: 4 disk_gib: 20}");
+  Must<v1::UpdateVmRequest>("name: 'v' resources {vcpu_milli: 5 memory_mib: 6}");
+  EXPECT_EQ(Text(vm().resources()), "vcpu_milli: 5 memory_mib: 6 disk_gib: 20");
+  EXPECT_EQ(PatchVm("resources {disk_gib: 0}"), "");
+  EXPECT_EQ(Text(vm().resources()), "vcpu_milli: 5 memory_mib: 6");
+}
+
 TEST_F(PatchesTest, PatchesInFlightAllTakeEffect) {
   AddNode("a");
   Plan<v1::PatchNodeRequest>("name: 'a' capacity {vcpu_milli: 20}");
