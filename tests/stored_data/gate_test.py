@@ -94,6 +94,21 @@ class GateTest(StoredClusterTest):
         self.assertIn("stays at feature level 8 instead of 9", self.ctl("cluster members"))
         self.assertFalse(any(status.awaits_upgrade for status in self.statuses().values()))
 
+    def test_agents_learn_of_level_9_without_a_write(self) -> None:
+        self.prepare(Expected("new", [1, 2, 3], {}))
+        self.start_replicas("--hold-level")
+        self.call_until_answered(LABELLED_NODE)
+        self.ctl("cluster settings --lease-seconds 86400")  # its expiry would be a write
+        incarnation = self.call_until_answered(v1.JoinNodeRequest(node="later")).incarnation
+        listing = v1.ListAssignmentsRequest(node="later", incarnation=incarnation)
+        self.await_agreement()
+        self.assertFalse(self.call_until_answered(listing).records_file_systems)
+        for id in self.running():
+            self.stop_replica(id)
+            self.start_replicas(ids=[id])
+            self.await_agreement()
+        eventually(lambda: self.call_until_answered(listing).records_file_systems)
+
     def test_restore_upgrades_a_backup_offline(self) -> None:
         report = self.restore("0.1.0", "snapshot", "--output json")
         self.assertEqual(json.loads(report)["feature_level"], 8)
