@@ -30,6 +30,8 @@
 #include "scheduler/replicated/leader/maintenance_driver.h"
 #include "scheduler/replicated/leader/sandbox.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
+#include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/node_failures.h"
 #include "scheduler/state/tenants.h"
 
@@ -84,6 +86,18 @@ v1::Step ToStep(const scheduler::Prediction::Effect& effect) {
   return step;
 }
 
+// The planners know only that such VMs cannot move, and would call them pinned.
+std::string ExplainLeftOver(const scheduler::PlannedState& state,
+                            const scheduler::BlockedVm& blocked) {
+  const scheduler::Fleet& fleet = state.ledger().fleet();
+  const scheduler::stored::Disks& disks = state.lifecycle().disks(blocked.vm);
+  if (scheduler::lifecycle::AreLocal(fleet, disks))
+    return scheduler::lifecycle::ExplainLocalDisks(fleet, disks);
+  if (scheduler::IsUnconfirmed(state.lifecycle().vm(blocked.vm)))
+    return scheduler::lifecycle::kUnconfirmedBlocker;
+  return blocked.message;
+}
+
 void AddLosses(const Sandbox& sandbox, std::vector<scheduler::DomainLoss> losses,
                v1::CheckCapacityResponse& response) {
   response.set_domains(static_cast<uint32_t>(losses.size()));
@@ -92,7 +106,6 @@ void AddLosses(const Sandbox& sandbox, std::vector<scheduler::DomainLoss> losses
   std::ranges::stable_sort(losses, std::greater(),
                            [](const auto& loss) { return loss.left_over.size(); });
   losses.resize(std::min(losses.size(), kMaxShownLosses));
-  const scheduler::Fleet& fleet = sandbox.state().ledger().fleet();
   size_t shown = 0;
   for (const scheduler::DomainLoss& loss : losses) {
     auto& message = *response.add_losses();
@@ -107,11 +120,7 @@ void AddLosses(const Sandbox& sandbox, std::vector<scheduler::DomainLoss> losses
       vm.set_tenant(std::string(key.tenant));
       vm.set_name(std::string(key.name));
       vm.set_reason(static_cast<v1::Reason>(blocked.misfit));
-      // The planners know only of the local disks in a VM's constraints.
-      const scheduler::stored::Disks& disks = sandbox.state().lifecycle().disks(blocked.vm);
-      vm.set_message(scheduler::lifecycle::AreLocal(fleet, disks)
-                         ? scheduler::lifecycle::ExplainLocalDisks(fleet, disks)
-                         : blocked.message);
+      vm.set_message(ExplainLeftOver(sandbox.state(), blocked));
     }
   }
 }
