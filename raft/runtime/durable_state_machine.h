@@ -14,7 +14,6 @@
 #define BLIXARD_RAFT_RUNTIME_DURABLE_STATE_MACHINE_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -92,8 +91,7 @@ class DurableStateMachine : public StateMachine {
   std::optional<EntryId> last_entry_;  // of the database, once it is opened
   // Set around Freeze and Restore, which reach this class through the embedder's wrappers.
   std::optional<SnapshotMeta> snapshot_;
-  uint64_t former_clients_ = 0;  // set around the Freeze that founds a group
-  OutcomeRecord record_;         // reuses its capacity
+  OutcomeRecord record_;  // reuses its capacity
 };
 
 }  // namespace blixard::raft

@@ -34,8 +34,9 @@ void MemberWarnings::Tick() {
                  members.IsEmpty()
                      ? "has an empty data directory, but the cluster is already initialized, so it "
                        "neither votes nor replicates; restart it with its original data directory, "
-                       "or remove it and add a replica with a new ID. To form a new, empty "
-                       "cluster instead, give every replica a new data directory"
+                       "or remove it and add a replica with a new ID. If most voters have lost "
+                       "their data, run blixardctl wal recover-membership on a survivor. To form "
+                       "a new, empty cluster instead, give every replica a new data directory"
                      : "lost acknowledged log entries and does not vote; remove it and add a "
                        "replica with a new ID");
   }

@@ -14,20 +14,20 @@
 namespace blixard::raft {
 namespace {
 
-// FoundGroup leaves a checkpoint with one member, and neither an entry nor a vote after it.
-bool IsFreshlyRestored(const ReplicaConfig& config, const RawNode& node) {
-  return config.checkpoints && node.last_index() > LogIndex{0} &&
-         node.last_index() == node.snapshot().last.index &&
+// FoundGroup leaves a snapshot whose only member has no address, and neither an entry nor a vote
+// after it.
+bool IsFreshlyRestored(const RawNode& node) {
+  return node.last_index() > LogIndex{0} && node.last_index() == node.snapshot().last.index &&
          node.configuration().Members() == std::vector{node.id()} &&
-         node.GetStatus().vote == kNoReplica;
+         node.configuration().addresses.empty() && node.GetStatus().vote == kNoReplica;
 }
 
 }  // namespace
 
-OriginCheck::OriginCheck(const ReplicaConfig& config, const RawNode& node, Transport& transport)
+OriginCheck::OriginCheck(const RawNode& node, Transport& transport)
     : node_(node), transport_(transport) {
   for (const ReplicaId peer : transport.ListConfiguredPeers()) origins_[peer] = kNoIdentity;
-  if (!origins_.empty() && IsFreshlyRestored(config, node)) restored_term_ = node.term();
+  if (!origins_.empty() && IsFreshlyRestored(node)) restored_term_ = node.term();
 }
 
 // The first answers can be lost, because a peer has no link to a replica that it does not know yet.

@@ -20,7 +20,6 @@
 #include "raft/core/message.h"
 #include "raft/core/raw_node.h"
 #include "raft/core/types.h"
-#include "raft/runtime/replica_config.h"
 #include "raft/runtime/transport.h"
 
 namespace blixard::raft {
@@ -31,7 +30,7 @@ class OriginCheck {
   static constexpr uint64_t kWaitElections = 3;
 
   // `node` and `transport` outlive it.
-  OriginCheck(const ReplicaConfig& config, const RawNode& node, Transport& transport);
+  OriginCheck(const RawNode& node, Transport& transport);
 
   void Tick();
   // Sees every message, and returns whether the replica may process it.

@@ -206,7 +206,7 @@ class ReplicaLoop {
   Succession succession_;
   RemovalDetector removal_{*node_, transport_};
   MemberWarnings warnings_{config_, *node_};
-  OriginCheck origins_{config_, *node_, transport_};
+  OriginCheck origins_{*node_, transport_};
   const std::function<void()> publish_;
   SnapshotRetries snapshot_retries_{kMaxSnapshotBackoffElections * config_.election_ticks};
 

@@ -321,7 +321,7 @@ void SessionStateMachine::Answer(size_t position, const SessionOutcome& outcome,
 }
 
 std::unique_ptr<StateView> SessionStateMachine::Freeze() {
-  sessions_.SkipClients(SnapshotAccess::CountFormerClients(inner_));
+  sessions_.SkipClients(SnapshotAccess::CountFormerClients());
   std::string table = sessions_.Encode();
   std::optional<RememberedImage> remembered;
   if (remembered_.has_value()) remembered = remembered_->Freeze();

@@ -1,5 +1,5 @@
-// The log is written first, and the checkpoint last. Without the checkpoint, RestoreState refuses
-// both an empty log, which lacks the database's last entry, and the new one, which is compacted.
+// The log is written first, and the snapshot last. Without the snapshot, RestoreState refuses both
+// an empty log, which lacks a database's last entry, and the new one, which is compacted.
 #include "raft/runtime/found_group.h"
 
 #include <cstddef>
@@ -60,11 +60,12 @@ absl::Status CheckFoundingOptions(const FoundingOptions& options) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<SnapshotMeta> PlanFirstCheckpoint(ReplicaId founder, StateMachine& machine) {
-  const absl::StatusOr<EntryId> last = SnapshotAccess::Open(machine, /*checkpoints=*/true);
+absl::StatusOr<SnapshotMeta> PlanFirstSnapshot(ReplicaId founder, StateMachine& machine) {
+  const bool has_database = machine.AsDurable() != nullptr;
+  const absl::StatusOr<EntryId> last = SnapshotAccess::Open(machine, /*checkpoints=*/has_database);
   if (!last.ok()) return last.status();
   // A deleted database would match a mark of {}.
-  if (*last == EntryId{}) {
+  if (has_database && *last == EntryId{}) {
     return absl::FailedPreconditionError(
         "the database has no last entry; to import it, store term 1 and index 1 as its last entry");
   }
@@ -75,7 +76,8 @@ absl::StatusOr<SnapshotMeta> PlanFirstCheckpoint(ReplicaId founder, StateMachine
       .voters = {founder},
       .feature_level = {.raft = kNewestRaftLevel, .state_machine = machine.newest_level()},
       .identity = GroupIdentity{std::uniform_int_distribution<uint64_t>(1)(random)}};
-  return SnapshotMeta{.last = *start, .configuration = configuration, .is_checkpoint = true};
+  return SnapshotMeta{
+      .last = *start, .configuration = configuration, .is_checkpoint = has_database};
 }
 
 absl::Status CheckHasNoReplicaData(FileSystem& files, const std::string& directory) {
@@ -107,8 +109,8 @@ absl::Status DeleteEmptyLog(FileSystem& files, const std::string& directory) {
   return files.SyncDirectory(log);
 }
 
-absl::Status WriteFirstCheckpoint(FileSystem& files, const FoundingOptions& options,
-                                  const SnapshotMeta& meta, StateMachine& machine) {
+absl::Status WriteFirstSnapshot(FileSystem& files, const FoundingOptions& options,
+                                const SnapshotMeta& meta, StateMachine& machine) {
   const auto store = SnapshotStore::Open(
       files, {.directory = options.directory + "/snapshots", .cluster = options.cluster});
   if (!store.ok()) return store.status();
@@ -123,12 +125,12 @@ absl::Status WriteFirstCheckpoint(FileSystem& files, const FoundingOptions& opti
 
 absl::Status FoundGroup(FileSystem& files, const FoundingOptions& options, StateMachine& machine) {
   if (absl::Status valid = CheckFoundingOptions(options); !valid.ok()) return valid;
-  const absl::StatusOr<SnapshotMeta> meta = PlanFirstCheckpoint(options.id, machine);
+  const absl::StatusOr<SnapshotMeta> meta = PlanFirstSnapshot(options.id, machine);
   if (!meta.ok()) return meta.status();
   absl::Status status = MakeDirectories(files, options.directory);
   if (status.ok()) status = DeleteEmptyLog(files, options.directory);
   // Prunes no outcomes, so that the database still fits the log that it came from.
-  if (status.ok()) status = machine.AsDurable()->Sync({});
+  if (status.ok() && meta->is_checkpoint) status = machine.AsDurable()->Sync({});
   if (!status.ok()) return status;
   absl::StatusOr<OpenedWal> log = Wal::Open(files, memory::BufferPool::Default(),
                                             {.directory = options.directory + "/wal",
@@ -137,7 +139,7 @@ absl::Status FoundGroup(FileSystem& files, const FoundingOptions& options, State
                                              .segment_bytes = kFoundingSegmentBytes});
   if (!log.ok()) return log.status();
   status = ReplaceLog(meta->last, *log->wal, log->recovered);
-  return status.ok() ? WriteFirstCheckpoint(files, options, *meta, machine) : status;
+  return status.ok() ? WriteFirstSnapshot(files, options, *meta, machine) : status;
 }
 
 }  // namespace blixard::raft

@@ -4,6 +4,12 @@
 #include "raft/runtime/durable_state_machine.h"
 
 namespace blixard::raft {
+namespace {
+
+// Freeze has no parameter for it, and the embedder's wrappers may hide the sessions that need it.
+thread_local uint64_t former_clients = 0;
+
+}  // namespace
 
 absl::StatusOr<EntryId> SnapshotAccess::Open(StateMachine& machine, bool checkpoints) {
   DurableStateMachine* const database = machine.AsDurable();
@@ -31,18 +37,15 @@ std::unique_ptr<StateView> SnapshotAccess::Freeze(StateMachine& machine,
 
 // The first index comes from the clock, so it exceeds the client IDs of earlier groups too.
 std::unique_ptr<StateView> SnapshotAccess::FreezeForFounding(StateMachine& machine,
-                                                             const SnapshotMeta& checkpoint) {
-  machine.SetLevel(checkpoint.configuration.feature_level);
-  machine.AsDurable()->former_clients_ = checkpoint.last.index.value;
-  std::unique_ptr<StateView> view = Freeze(machine, checkpoint);
-  machine.AsDurable()->former_clients_ = 0;
+                                                             const SnapshotMeta& snapshot) {
+  machine.SetLevel(snapshot.configuration.feature_level);
+  former_clients = snapshot.last.index.value;
+  std::unique_ptr<StateView> view = Freeze(machine, snapshot);
+  former_clients = 0;
   return view;
 }
 
-uint64_t SnapshotAccess::CountFormerClients(StateMachine& machine) {
-  const DurableStateMachine* const database = machine.AsDurable();
-  return database == nullptr ? 0 : database->former_clients_;
-}
+uint64_t SnapshotAccess::CountFormerClients() { return former_clients; }
 
 absl::Status SnapshotAccess::Restore(StateMachine& machine, const SnapshotMeta& snapshot,
                                      SnapshotSource& source) {

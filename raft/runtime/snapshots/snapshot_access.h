@@ -26,11 +26,11 @@ class SnapshotAccess {
   // `snapshot.last` was applied last. For a full snapshot, replay must be complete (CHECKed).
   static std::unique_ptr<StateView> Freeze(StateMachine& machine, const SnapshotMeta& snapshot);
 
-  // As Freeze, for the first checkpoint of a new group. It also sets the checkpoint's level.
+  // As Freeze, for the first snapshot of a new group. It also sets the snapshot's level.
   static std::unique_ptr<StateView> FreezeForFounding(StateMachine& machine,
-                                                      const SnapshotMeta& checkpoint);
+                                                      const SnapshotMeta& snapshot);
   // During FreezeForFounding, how many client IDs earlier groups may have used. Otherwise 0.
-  static uint64_t CountFormerClients(StateMachine& machine);
+  static uint64_t CountFormerClients();
 
   // Keeps the database for a checkpoint, and for a full snapshot that it has already reached.
   // kDataLoss: the database does not match the checkpoint's mark.

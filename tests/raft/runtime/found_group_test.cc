@@ -23,6 +23,7 @@
 #include "raft/storage/directory_path.h"
 #include "raft/storage/restored_log.h"
 #include "tests/raft/runtime/durable_counter.h"
+#include "tests/raft/runtime/memory_counter.h"
 #include "tests/raft/runtime/replica_group.h"
 #include "tests/raft/storage/memory_file_system.h"
 #include "tests/raft/storage/status_matchers.h"
@@ -100,7 +101,7 @@ class FoundGroupTest : public ::testing::Test {
          .id = options_.id,
          .voters = voters,
          .tick = absl::Milliseconds(2),
-         .checkpoints = true},
+         .checkpoints = machine.AsDurable() != nullptr},
         {.directory = options_.directory, .reserve_bytes = 0, .segment_bytes = 1 << 18},
         {.transport = network_, .state_machine = machine}, nullptr);
     if (started.ok()) on_disk_ = *std::move(started);
@@ -202,6 +203,25 @@ TEST_F(FoundGroupTest, ClientIdsExceedThoseOfEveryEarlierGroup) {
   }
 }
 
+TEST_F(FoundGroupTest, StateInMemoryOutlastsRestartsAndRefusesFormerClients) {
+  MemoryCounter backup(40);
+  SessionStateMachine backup_sessions(backup, {});
+  PrefixingWrapper outer(backup_sessions);
+  ASSERT_THAT(FoundGroup(files_, options_, outer), IsOk());
+
+  for (const char* const count : {"41", "42"}) {
+    MemoryCounter empty(0);
+    SessionStateMachine sessions(empty, {});
+    PrefixingWrapper machine(sessions);
+    ASSERT_THAT(Start(machine), IsOk());
+    const ClientId client = Send({}).client;
+    EXPECT_GT(client, ClientId{1'000'000});
+    EXPECT_EQ(Add(ClientId{1}).status, SessionStatus::kUnknownSession);
+    EXPECT_EQ(Add(client).outcome, count);
+    on_disk_ = nullptr;
+  }
+}
+
 TEST_F(FoundGroupTest, AcceptsWhatARefusedStartOfAnotherClusterHasLeft) {
   ASSERT_EQ(Start(NewMachine(), {options_.id, ReplicaId{6}}).code(), Code::kDataLoss);
   options_.cluster = ClusterId{3};
@@ -238,8 +258,6 @@ TEST_F(FoundGroupTest, RefusesBadArgumentsBeforeItCreatesAnything) {
         FoundingOptions{.cluster = options_.cluster, .id = options_.id}}) {
     EXPECT_EQ(FoundGroup(files_, options, NewMachine()).code(), Code::kInvalidArgument);
   }
-  JournalStateMachine without_database(0, [](Callback) {});
-  EXPECT_EQ(FoundGroup(files_, options_, without_database).code(), Code::kInvalidArgument);
   for (const EntryId last : {EntryId{{1}, {UINT64_MAX}}, EntryId{{UINT64_MAX}, {1}}}) {
     database_.rows.last = last;
     EXPECT_EQ(Found().code(), Code::kInvalidArgument);

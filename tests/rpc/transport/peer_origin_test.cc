@@ -3,14 +3,17 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <map>
 #include <string>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "raft/runtime/blocking_calls.h"
 #include "raft/runtime/found_group.h"
 #include "raft/storage/posix_file.h"
+#include "tests/raft/runtime/memory_counter.h"
 #include "tests/rpc/transport/server_group.h"
 
 namespace blixard::rpc {
@@ -26,6 +29,9 @@ class PeerOriginTest : public ServerGroupTest {
     raft::CounterDatabase& database = machines_.at(id).database;
     database.rows = {.count = 5, .last = {raft::Term{1}, raft::LogIndex{1}}};
     raft::DurableCounter state(database);
+    Restore(id, state);
+  }
+  void Restore(uint64_t id, raft::StateMachine& state) {
     raft::PosixFileSystem files;
     ASSERT_EQ(raft::FoundGroup(files,
                                {.cluster = raft::ClusterId{1},
@@ -130,6 +136,31 @@ TEST_F(PeerOriginTest, RestoreStopsBesideARivalThatHasGrown) {
   Start(1);
   ExpectStopsAsRival(1);
   Write({2, 3});
+}
+
+TEST_F(PeerOriginTest, RestoredStateInMemoryReachesAJoinerAndStopsARival) {
+  std::map<uint64_t, raft::MemoryCounter> states;
+  const absl::Cleanup stop = [&] {
+    for (const uint64_t id : {1, 2, 3}) Stop(id);
+  };
+  const auto join = [&](uint64_t id) {
+    options(id).join = true;
+    options(id).config.checkpoints = false;
+    for (const uint64_t peer : {1, 2, 3})
+      options(id).peers[raft::ReplicaId{peer}] = addresses_.at(peer);
+    raft::MemoryCounter& state = states.try_emplace(id, 0).first->second;
+    machines_.at(id).server = RaftServer::Start(options(id), state).value();
+  };
+  raft::MemoryCounter backup(5);
+  for (const uint64_t id : {1, 2}) Restore(id, backup);
+
+  for (const uint64_t id : {2, 3}) join(id);
+  Change({2}, kAddLearner, 3);
+  Await([&] { return states.at(3).count() == 5; });
+  BePatient(1);
+  join(1);
+  ExpectStopsAsRival(1);
+  Write({2});
 }
 
 TEST_F(PeerOriginTest, JoinerThatListsTheFoundersFollowsALaterMember) {
