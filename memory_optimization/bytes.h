@@ -156,9 +156,8 @@ class Bytes {
   internal::SharedBlock* block_ = nullptr;  // one share; null: a literal, or empty
 };
 
-// A Bytes taken apart and put together again, for carrying its share through an interface of plain
-// pointers (grpc_slice.h). `block` is one share, to be given to Join or
-// internal::SharedBlock::Drop.
+// A Bytes taken apart, for carrying its share through an interface of plain
+// pointers (grpc_slice.h). `block` is one share, to be given to internal::SharedBlock::Drop.
 struct BytesParts {
   const char* data = nullptr;
   size_t size = 0;
@@ -173,7 +172,6 @@ struct BytesParts {
     bytes.block_ = nullptr;
     return parts;
   }
-  static Bytes Join(const BytesParts& parts) { return Bytes(parts.data, parts.size, parts.block); }
 };
 
 template <class Owner>

@@ -94,10 +94,6 @@ class BytesMut {
   // The same bytes, immutable from here on and free to share.
   Bytes Freeze() &&;
 
-  // The way back: when nobody shares `bytes` and the memory is a block of ours, takes it out of
-  // `bytes`, which is empty then. Otherwise nothing, and `bytes` is as it was.
-  static std::optional<BytesMut> TryUnfreeze(Bytes& bytes);
-
  private:
   BytesMut(char* data, size_t size, size_t capacity, internal::SharedBlock* block, BufferPool* pool)
       : data_(data), size_(size), capacity_(capacity), block_(block), pool_(pool) {}

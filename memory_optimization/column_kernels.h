@@ -1,12 +1,11 @@
 // Batch operations over columns of 32-bit integers in vector code (Highway, which picks the widest
 // instructions of the machine at run time). What a chooser asks of thousands of rows at once: which
-// rows have room, the first one that has, the extremes, the sum.
+// rows have room, the first one that has, the sum.
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_COLUMN_KERNELS_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_COLUMN_KERNELS_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 
 #include "absl/types/span.h"
 #include "memory_optimization/linking/abseil_guard.h"
@@ -17,13 +16,6 @@ namespace blixard::memory {
 struct ColumnDemand {
   absl::Span<const int32_t> column;
   int32_t least = 0;
-};
-
-struct ColumnRange {
-  int32_t lowest = 0;
-  int32_t highest = 0;
-
-  bool operator==(const ColumnRange&) const = default;
 };
 
 // For all functions: pure, any alignment, any number of rows; all columns of a call have the same
@@ -38,9 +30,6 @@ size_t ComputeFitMask(absl::Span<const ColumnDemand> demands, absl::Span<uint64_
 // The lowest row at or after `from` that meets all demands; kNoRow: none.
 size_t FindFirstFit(absl::Span<const ColumnDemand> demands, size_t from = 0);
 
-// Nothing when the column is empty.
-std::optional<ColumnRange> ComputeRange(absl::Span<const int32_t> column);
-
 // Cannot overflow below 2^32 rows.
 int64_t ComputeSum(absl::Span<const int32_t> column);
 
@@ -49,7 +38,6 @@ namespace scalar {
 
 size_t ComputeFitMask(absl::Span<const ColumnDemand> demands, absl::Span<uint64_t> mask);
 size_t FindFirstFit(absl::Span<const ColumnDemand> demands, size_t from = 0);
-std::optional<ColumnRange> ComputeRange(absl::Span<const int32_t> column);
 int64_t ComputeSum(absl::Span<const int32_t> column);
 
 }  // namespace scalar

@@ -67,10 +67,6 @@ class Columns {
   absl::Span<const Value<kColumn>> column() const {
     return {Start<kColumn>(), size_};
   }
-  template <size_t kColumn>
-  absl::Span<Value<kColumn>> mutable_column() {
-    return {Start<kColumn>(), size_};
-  }
   // References to the fields of one row; CHECKs that it is there.
   std::tuple<Ts&...> row(size_t row) {
     CheckRow(row);

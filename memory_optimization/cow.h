@@ -41,13 +41,6 @@ class Cow {
     return *std::get_if<std::string>(&text_);
   }
 
-  // The text for good: moved out if it was owned, which leaves the empty text; else copied.
-  std::string IntoOwned() && {
-    std::string text = std::move(ToOwned());
-    text_ = absl::string_view();
-    return text;
-  }
-
   friend bool operator==(const Cow& a, const Cow& b) { return a.view() == b.view(); }
   friend bool operator==(const Cow& a, absl::string_view b) { return a.view() == b; }
 

@@ -69,13 +69,6 @@ class SettablePoolSize {
 
 }  // namespace internal
 
-// A table, one pool after the other:
-//   raft_proposal
-//       4096  proposal queue
-//       ...
-//      65536  in all
-std::string PrintPoolBudgets(std::span<const PoolBudget> budgets);
-
 }  // namespace blixard::memory
 
 #endif  // BLIXARD_MEMORY_OPTIMIZATION_POOL_BUDGET_H_

@@ -54,12 +54,6 @@ using VectorPool = ObjectPool<std::vector<T>, ClearKeepingCapacity<kMaxRetainedB
 template <class T, size_t kMaxRetainedBytes = kVectorRetainedBytes>
 using PooledVector = Pooled<std::vector<T>, ClearKeepingCapacity<kMaxRetainedBytes>>;
 
-// The same for text.
-template <size_t kMaxRetainedBytes = kVectorRetainedBytes>
-using TextPool = ObjectPool<std::string, ClearKeepingCapacity<kMaxRetainedBytes>>;
-template <size_t kMaxRetainedBytes = kVectorRetainedBytes>
-using PooledText = Pooled<std::string, ClearKeepingCapacity<kMaxRetainedBytes>>;
-
 }  // namespace blixard::memory
 
 #endif  // BLIXARD_MEMORY_OPTIMIZATION_VECTOR_POOL_H_

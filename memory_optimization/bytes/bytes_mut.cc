@@ -57,17 +57,6 @@ Bytes BytesMut::Freeze() && {
   return Bytes(taken.data_, taken.size_, std::exchange(taken.block_, nullptr));
 }
 
-std::optional<BytesMut> BytesMut::TryUnfreeze(Bytes& bytes) {
-  SharedBlock* block = bytes.block_;
-  if (block == nullptr || !block->references.IsAlone()) return std::nullopt;
-  const size_t writable = block->home->WritableBytes(*block);
-  if (writable == 0) return std::nullopt;
-  const auto offset = static_cast<size_t>(bytes.data_ - block->bytes());
-  const BytesParts parts = BytesParts::Take(std::move(bytes));
-  return BytesMut(block->bytes() + offset, parts.size, writable - offset, block,
-                  &internal::PoolOf(*block));
-}
-
 absl::Status BytesMut::Grow(size_t additional) {
   if (additional > internal::kMaxBlockBytes - size_) {
     return absl::InvalidArgumentError(

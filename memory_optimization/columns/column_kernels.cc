@@ -73,27 +73,6 @@ size_t FirstFit(absl::Span<const ColumnDemand> demands, size_t from) {
   return kNoRow;
 }
 
-// `column` is not empty.
-ColumnRange Range(absl::Span<const int32_t> column) {
-  const Lanes32 lanes;
-  const int32_t* values = column.data();
-  auto lowest = hn::Set(lanes, values[0]);
-  auto highest = lowest;
-  size_t row = 0;
-  for (; row + hn::Lanes(lanes) <= column.size(); row += hn::Lanes(lanes)) {
-    const auto block = hn::LoadU(lanes, values + row);
-    lowest = hn::Min(lowest, block);
-    highest = hn::Max(highest, block);
-  }
-  ColumnRange range = {.lowest = hn::GetLane(hn::MinOfLanes(lanes, lowest)),
-                       .highest = hn::GetLane(hn::MaxOfLanes(lanes, highest))};
-  for (; row < column.size(); ++row) {
-    range.lowest = std::min(range.lowest, values[row]);
-    range.highest = std::max(range.highest, values[row]);
-  }
-  return range;
-}
-
 int64_t Sum(absl::Span<const int32_t> column) {
   const Lanes64 wide;
   const HalfLanes32 lanes;
@@ -123,7 +102,6 @@ namespace {
 
 HWY_EXPORT(FitMask);
 HWY_EXPORT(FirstFit);
-HWY_EXPORT(Range);
 HWY_EXPORT(Sum);
 
 // Returns the number of rows.
@@ -159,11 +137,6 @@ size_t FindFirstFit(absl::Span<const ColumnDemand> demands, size_t from) {
   return HWY_DYNAMIC_DISPATCH(FirstFit)(demands, from);
 }
 
-std::optional<ColumnRange> ComputeRange(absl::Span<const int32_t> column) {
-  if (column.empty()) return std::nullopt;
-  return HWY_DYNAMIC_DISPATCH(Range)(column);
-}
-
 int64_t ComputeSum(absl::Span<const int32_t> column) { return HWY_DYNAMIC_DISPATCH(Sum)(column); }
 
 namespace scalar {
@@ -186,12 +159,6 @@ size_t FindFirstFit(absl::Span<const ColumnDemand> demands, size_t from) {
     if (Fits(demands, row)) return row;
   }
   return kNoRow;
-}
-
-std::optional<ColumnRange> ComputeRange(absl::Span<const int32_t> column) {
-  if (column.empty()) return std::nullopt;
-  const auto [lowest, highest] = std::minmax_element(column.begin(), column.end());
-  return ColumnRange{.lowest = *lowest, .highest = *highest};
 }
 
 int64_t ComputeSum(absl::Span<const int32_t> column) {

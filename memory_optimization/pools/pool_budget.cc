@@ -3,21 +3,10 @@
 #include <glog/logging.h>
 
 #include <algorithm>
-#include <iomanip>
-#include <sstream>
 
 #include "absl/strings/str_cat.h"
 
 namespace blixard::memory {
-namespace {
-
-constexpr int kNumberWidth = 10;
-
-void PrintLine(std::ostream& out, size_t objects, std::string_view holder) {
-  out << std::setw(kNumberWidth) << objects << "  " << holder << "\n";
-}
-
-}  // namespace
 
 PoolConfig PoolBudget::Configure(PoolConfig config) const {
   const size_t total = Total();
@@ -62,16 +51,6 @@ PoolConfig internal::SettablePoolSize::Finalize(size_t min_size) {
     if (state_.compare_exchange_weak(state, finalized)) state = finalized;
   }
   return {.min_size = state >> kMinimumShift, .max_size = objects()};
-}
-
-std::string PrintPoolBudgets(std::span<const PoolBudget> budgets) {
-  std::ostringstream out;
-  for (const PoolBudget& budget : budgets) {
-    out << budget.pool << "\n";
-    for (const PoolLimit& limit : budget.limits) PrintLine(out, limit.objects, limit.holder);
-    PrintLine(out, budget.Total(), "in all");
-  }
-  return out.str();
 }
 
 }  // namespace blixard::memory

@@ -45,11 +45,8 @@ struct LatencySummary {
   uint64_t p99_ns = 0;
   uint64_t p999_ns = 0;
   uint64_t max_ns = 0;
-  uint64_t total_ns = 0;  // of all; not in ToJson
+  uint64_t total_ns = 0;  // of all
 };
-
-// {"count":3,"mean_ns":5,...}: the members under their names.
-std::string ToJson(const LatencySummary& summary);
 
 // What a histogram held at one moment: a value, 10 KiB. Not synchronised.
 class LatencySnapshot {
@@ -65,9 +62,6 @@ class LatencySnapshot {
   // The smallest bound that at least `per_mille` of 1000 counted values do not pass; never above
   // the largest counted. 0 when nothing was counted. CHECKs that it is at most 1000.
   uint64_t PerMille(uint64_t per_mille) const;
-
-  // Adds what another one counted, for instance on another thread or replica.
-  void Merge(const LatencySnapshot& other);
 
   LatencySummary Summary() const;
 

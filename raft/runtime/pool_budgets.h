@@ -32,14 +32,12 @@ inline constexpr std::array kMessageLimits = {
 inline constexpr std::array kBatchLimits = {
     memory::PoolLimit{.holder = "proposed and not applied", .objects = kMaxProposalBatches}};
 
-// For PrintPoolBudgets.
-inline constexpr std::array kPoolBudgets = {
-    memory::PoolBudget{.pool = "raft_proposal", .limits = kProposalLimits},
-    memory::PoolBudget{.pool = "raft_message", .limits = kMessageLimits},
-    memory::PoolBudget{.pool = "proposal_batch", .limits = kBatchLimits}};
-inline constexpr const memory::PoolBudget& kProposalBudget = kPoolBudgets[0];
-inline constexpr const memory::PoolBudget& kMessageBudget = kPoolBudgets[1];
-inline constexpr const memory::PoolBudget& kBatchBudget = kPoolBudgets[2];
+inline constexpr memory::PoolBudget kProposalBudget = {.pool = "raft_proposal",
+                                                       .limits = kProposalLimits};
+inline constexpr memory::PoolBudget kMessageBudget = {.pool = "raft_message",
+                                                      .limits = kMessageLimits};
+inline constexpr memory::PoolBudget kBatchBudget = {.pool = "proposal_batch",
+                                                    .limits = kBatchLimits};
 
 }  // namespace blixard::raft
 

@@ -128,7 +128,7 @@ TEST(BytesFailureTest, AFailedCompactKeepsTheOldBlock) {
   });
 }
 
-TEST(BytesFailureTest, SlicingSplittingFreezingAndUnfreezingNeverAllocate) {
+TEST(BytesFailureTest, SlicingSplittingAndFreezingNeverAllocate) {
   const FailureWalkResult walk = WalkFailures(FailureWalk<Fixture>{
       .setup =
           [] {
@@ -142,8 +142,8 @@ TEST(BytesFailureTest, SlicingSplittingFreezingAndUnfreezingNeverAllocate) {
             Bytes frozen = std::move(front).Freeze();
             const Bytes slice = frozen.Slice(0, frozen.size());
             frozen = Bytes();
-            Bytes alone = slice;
-            return !BytesMut::TryUnfreeze(alone).has_value();
+            const Bytes copy = slice;
+            return !copy.unique();
           },
   });
   EXPECT_TRUE(walk.safe()) << walk.problem;

@@ -31,23 +31,13 @@ TEST(FormatToTest, ARefusalLeavesTheTextAsItWas) {
   ASSERT_TRUE(FormatTo(line, "{}", "kept").ok());
   EXPECT_EQ(FormatTo(line, "{}", std::string(61, 'x')).code(),
             absl::StatusCode::kResourceExhausted);
-  EXPECT_EQ(AppendPieces(line, {std::string(30, 'x'), std::string(31, 'y')}).code(),
-            absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(line.view(), "kept");
-}
-
-TEST(AppendPiecesTest, AppendsNumbersAndTexts) {
-  BytesMut line;
-  ASSERT_TRUE(AppendPieces(line, {"node-", 17, " has ", 2.5, " free"}).ok());
-  ASSERT_TRUE(AppendPieces(line, {}).ok());
-  EXPECT_EQ(line.view(), "node-17 has 2.5 free");
 }
 
 TEST(FormatToTest, FormattingIntoAPooledBlockAllocatesNothing) {
   const auto write_line = [] {
     BytesMut line;
     EXPECT_TRUE(FormatTo(line, "node {} has {} MiB free of {}\n", 17, 4096, 8192).ok());
-    EXPECT_TRUE(AppendPieces(line, {"and ", 3, " of ", 4, " GPUs"}).ok());
   };
   write_line();
   EXPECT_ALLOCATIONS(0, { write_line(); });

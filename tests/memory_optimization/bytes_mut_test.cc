@@ -216,42 +216,6 @@ TEST(BytesMutTest, ABufferIsTakenOverWithItsContentAndRoom) {
   EXPECT_TRUE(empty.Append("x").ok());
 }
 
-TEST(BytesMutTest, UniqueBytesUnfreezeWithTheRoomBehindThem) {
-  BufferPool pool;
-  Bytes bytes = Bytes::CopyOf("content", pool).value();
-  bytes.RemovePrefix(3);
-  std::optional<BytesMut> writer = BytesMut::TryUnfreeze(bytes);
-  ASSERT_TRUE(writer.has_value());
-  EXPECT_TRUE(bytes.empty());
-  EXPECT_EQ(writer->view(), "tent");
-  EXPECT_EQ(writer->capacity(), 64u - 3);
-  EXPECT_EQ(pool.Stats().live, 1u);
-}
-
-TEST(BytesMutTest, SharedStaticForeignAndEmptyBytesStayFrozen) {
-  Bytes shared = Bytes::CopyOf("content").value();
-  const Bytes other = shared;
-  EXPECT_FALSE(BytesMut::TryUnfreeze(shared).has_value());
-  EXPECT_EQ(shared, "content");
-  Bytes literal = Bytes::FromStatic("literal");
-  EXPECT_FALSE(BytesMut::TryUnfreeze(literal).has_value());
-  EXPECT_EQ(literal, "literal");
-  Bytes foreign = Bytes::FromOwner(std::string("owner")).value();
-  EXPECT_FALSE(BytesMut::TryUnfreeze(foreign).has_value());
-  EXPECT_EQ(foreign, "owner");
-  Bytes empty;
-  EXPECT_FALSE(BytesMut::TryUnfreeze(empty).has_value());
-}
-
-TEST(BytesMutTest, BytesOfTheHeapUnfreezeToo) {
-  BufferPool pool({.max_block_bytes = 64});
-  Bytes bytes = Bytes::CopyOf(std::string(100, 'x'), pool).value();
-  std::optional<BytesMut> writer = BytesMut::TryUnfreeze(bytes);
-  ASSERT_TRUE(writer.has_value());
-  EXPECT_EQ(writer->size(), 100u);
-  ASSERT_TRUE(writer->Append("y").ok());
-}
-
 TEST(BytesMutTest, RandomWritesAndSplitsAgreeWithStrings) {
   const unsigned seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
@@ -286,8 +250,6 @@ TEST(BytesMutTest, RandomWritesAndSplitsAgreeWithStrings) {
       case 3:
         if (!frozen.empty()) {
           std::swap(frozen[random() % frozen.size()], frozen.back());
-          std::optional<BytesMut> back = BytesMut::TryUnfreeze(frozen.back().first);
-          if (back.has_value()) writers.push_back({*std::move(back), frozen.back().second});
           frozen.pop_back();
         }
         break;

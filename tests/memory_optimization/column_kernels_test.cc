@@ -56,7 +56,6 @@ TEST_P(ColumnKernelsTest, NoRowsGiveNothing) {
   const std::vector<int32_t> none;
   EXPECT_EQ(ComputeFitMask({{none, 1}}, {}), 0u);
   EXPECT_EQ(FindFirstFit({{none, 1}}), kNoRow);
-  EXPECT_EQ(ComputeRange(none), std::nullopt);
   EXPECT_EQ(ComputeSum(none), 0);
 }
 
@@ -65,8 +64,6 @@ TEST_P(ColumnKernelsTest, TheExtremesOfTheTypeAreOrdinaryValues) {
   EXPECT_EQ(ComputeSum(column), 100 * int64_t{kLowest});
   EXPECT_EQ(FindFirstFit({{column, kLowest}}), 0u);
   EXPECT_EQ(FindFirstFit({{column, kLowest + 1}}), kNoRow);
-  const std::vector<int32_t> two = {kHighest, kLowest};
-  EXPECT_EQ(ComputeRange(two), (ColumnRange{.lowest = kLowest, .highest = kHighest}));
   EXPECT_EQ(ComputeSum(std::vector<int32_t>(1000, kHighest)), 1000 * int64_t{kHighest});
 }
 
@@ -94,7 +91,6 @@ TEST_P(ColumnKernelsTest, AgreesWithTheScalarReferenceForEveryTail) {
       ASSERT_EQ(FindFirstFit(demands, from), scalar::FindFirstFit(demands, from)) << from;
     }
     const absl::Span<const int32_t> column = demands.front().column;
-    ASSERT_EQ(ComputeRange(column), scalar::ComputeRange(column));
     ASSERT_EQ(ComputeSum(column), scalar::ComputeSum(column));
   }
 }

@@ -30,7 +30,7 @@ TEST(ColumnsTest, FieldsOfARowStandAtItsNumberInEveryColumn) {
   EXPECT_EQ(nodes.column<kFree>()[0], 10);
   EXPECT_EQ(std::get<kShare>(nodes.row(1)), 0.25f);
   std::get<kFree>(nodes.row(0)) -= 3;
-  nodes.mutable_column<kShare>()[0] = 1.0f;
+  std::get<kShare>(nodes.row(0)) = 1.0f;
   EXPECT_EQ(nodes.row(0), std::make_tuple(uint8_t{1}, int64_t{7}, 1.0f));
 }
 

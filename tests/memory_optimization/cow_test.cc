@@ -51,16 +51,6 @@ TEST(CowTest, CopiesOfOwnedTextAreApart) {
   EXPECT_EQ(copy, "own");
 }
 
-TEST(CowTest, IntoOwnedMovesWhatIsOwnedAndCopiesWhatIsNot) {
-  std::string text = "a text too long to be held in place";
-  const char* at = text.data();
-  EXPECT_EQ(Cow::Borrowed(text).IntoOwned(), text);
-  Cow cow = Cow::Owned(std::move(text));
-  const std::string out = std::move(cow).IntoOwned();
-  EXPECT_EQ(out.data(), at);
-  EXPECT_EQ(cow, "");  // NOLINT(bugprone-use-after-move): stated in the header
-}
-
 TEST(CowTest, TheDefaultIsTheEmptyText) {
   EXPECT_EQ(Cow(), "");
   EXPECT_NE(Cow(), Cow::Borrowed("a"));

@@ -16,15 +16,6 @@ TEST(PoolBudgetTest, ThePoolIsAsLargeAsTheSumOfItsLimits) {
   EXPECT_EQ(kBudget.Configure({.min_size = 5}).min_size, 5u);
 }
 
-TEST(PoolBudgetTest, TheTableNamesEveryLimit) {
-  EXPECT_EQ(PrintPoolBudgets(std::span(&kBudget, 1)),
-            "proposals\n"
-            "       100  queue\n"
-            "        20  in flight\n"
-            "         3  batches\n"
-            "       123  in all\n");
-}
-
 TEST(PoolBudgetTest, ASumThatDoesNotFitSaturates) {
   const PoolLimit limits[] = {{.holder = "all", .objects = ~size_t{0}},
                               {.holder = "and some", .objects = 10}};

@@ -59,11 +59,11 @@ TEST(VectorPoolTest, ElementsAreDestroyedOnReturn) {
 
 TEST(VectorPoolTest, SteadyUseAllocatesNothing) {
   VectorPool<int> vectors("steady_vectors", {.max_size = 4});
-  TextPool<> texts("steady_texts", {.max_size = 4});
+  ObjectPool<std::string, ClearKeepingCapacity<>> texts("steady_texts", {.max_size = 4});
   const auto use = [&] {
     const PooledVector<int> vector = vectors.Acquire();
     vector->assign(1000, 1);
-    const PooledText<> text = texts.Acquire();
+    const auto text = texts.Acquire();
     text->append(1000, 'x');
   };
   use();

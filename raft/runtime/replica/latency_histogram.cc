@@ -8,12 +8,6 @@
 
 namespace blixard::raft {
 
-std::string ToJson(const LatencySummary& s) {
-  return absl::StrCat("{\"count\":", s.count, ",\"mean_ns\":", s.mean_ns, ",\"min_ns\":", s.min_ns,
-                      ",\"p50_ns\":", s.p50_ns, ",\"p90_ns\":", s.p90_ns, ",\"p99_ns\":", s.p99_ns,
-                      ",\"p999_ns\":", s.p999_ns, ",\"max_ns\":", s.max_ns, "}");
-}
-
 uint64_t LatencySnapshot::PerMille(uint64_t per_mille) const {
   CHECK_LE(per_mille, 1000u);
   if (count_ == 0) return 0;
@@ -35,16 +29,6 @@ uint64_t LatencySnapshot::CountUpTo(uint64_t nanoseconds) const {
     passed += counts_[bucket];
   }
   return passed;
-}
-
-void LatencySnapshot::Merge(const LatencySnapshot& other) {
-  for (size_t bucket = 0; bucket < counts_.size(); ++bucket) {
-    counts_[bucket] += other.counts_[bucket];
-  }
-  count_ += other.count_;
-  sum_ns_ += other.sum_ns_;
-  min_ns_ = std::min(min_ns_, other.min_ns_);
-  max_ns_ = std::max(max_ns_, other.max_ns_);
 }
 
 LatencySummary LatencySnapshot::Summary() const {

@@ -29,7 +29,7 @@ class SharedPages {
   static_assert(std::is_trivially_copyable_v<Row> && std::is_trivially_destructible_v<Row>);
   static constexpr size_t kPageRows = kSharedPageBytes / sizeof(Row);
 
-  // The page of the row must have been made, by Mutable or Reserve.
+  // The page of the row must have been made, by Mutable.
   const Row& operator[](size_t row) const {
     return reinterpret_cast<const Row*>(pages_[row / kPageRows].data())[row % kPageRows];
   }
@@ -43,11 +43,6 @@ class SharedPages {
     if (!bytes) bytes = NewPage();
     if (!bytes.unique()) bytes = CopyOf(bytes);
     return reinterpret_cast<Row*>(bytes.mutable_data())[row % kPageRows];
-  }
-
-  // Room for `rows` rows without another allocation.
-  void Reserve(size_t rows) {
-    for (size_t row = 0; row < rows; row += kPageRows) Mutable(row);
   }
 
  private:

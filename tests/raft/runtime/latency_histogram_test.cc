@@ -32,21 +32,24 @@ TEST(LatencyBucketsTest, WhatIsBeyondAllBoundsCountsInTheLastBucket) {
   EXPECT_EQ(LatencyBuckets::Of(UINT64_MAX), LatencyBuckets::kCount - 1);
 }
 
+void ExpectFigures(const LatencySummary& s, uint64_t count, uint64_t each_ns) {
+  EXPECT_EQ(s.count, count);
+  for (const uint64_t figure :
+       {s.mean_ns, s.min_ns, s.p50_ns, s.p90_ns, s.p99_ns, s.p999_ns, s.max_ns})
+    EXPECT_EQ(figure, each_ns);
+}
+
 TEST(LatencyHistogramTest, EmptyIsAllZeros) {
   const auto histogram = std::make_unique<LatencyHistogram>();
   EXPECT_EQ(histogram->Snapshot().PerMille(999), 0u);
-  EXPECT_EQ(ToJson(histogram->Snapshot().Summary()),
-            R"({"count":0,"mean_ns":0,"min_ns":0,"p50_ns":0,"p90_ns":0,"p99_ns":0,"p999_ns":0,)"
-            R"("max_ns":0})");
+  ExpectFigures(histogram->Snapshot().Summary(), 0, 0);
 }
 
 TEST(LatencyHistogramTest, OneValueIsEveryFigure) {
   const auto histogram = std::make_unique<LatencyHistogram>();
   histogram->Record(123'456'789);
   const LatencySummary summary = histogram->Snapshot().Summary();
-  EXPECT_EQ(ToJson(summary),
-            R"({"count":1,"mean_ns":123456789,"min_ns":123456789,"p50_ns":123456789,)"
-            R"("p90_ns":123456789,"p99_ns":123456789,"p999_ns":123456789,"max_ns":123456789})");
+  ExpectFigures(summary, 1, 123'456'789);
 }
 
 TEST(LatencyHistogramTest, CountsWhatPassesNoBound) {
@@ -96,23 +99,6 @@ TEST(LatencyHistogramTest, PercentilesAreAtMostAThirtySecondAboveTheTruth) {
     EXPECT_EQ(snapshot.Summary().min_ns, values.front());
     EXPECT_EQ(snapshot.max_ns(), values.back());
   }
-}
-
-TEST(LatencyHistogramTest, MergedIsAsIfOneHadCountedAll) {
-  const auto one = std::make_unique<LatencyHistogram>();
-  const auto other = std::make_unique<LatencyHistogram>();
-  const auto both = std::make_unique<LatencyHistogram>();
-  memory::SplitMix random(3);
-  for (int i = 0; i < 1000; ++i) {
-    const uint64_t value = random.Below(1'000'000);
-    (i % 3 == 0 ? one : other)->Record(value);
-    both->Record(value);
-  }
-  LatencySnapshot merged = one->Snapshot();
-  merged.Merge(other->Snapshot());
-  EXPECT_EQ(ToJson(merged.Summary()), ToJson(both->Snapshot().Summary()));
-  merged.Merge(LatencySnapshot());
-  EXPECT_EQ(ToJson(merged.Summary()), ToJson(both->Snapshot().Summary()));
 }
 
 TEST(LatencyHistogramTest, ThreadsLoseNoCount) {

@@ -10,22 +10,10 @@
 namespace blixard::raft {
 namespace {
 
-TEST(PoolBudgetsTest, TheTableAddsUpToThePoolsSizes) {
-  EXPECT_EQ(memory::PrintPoolBudgets(kPoolBudgets),
-            "raft_proposal\n"
-            "     16384  waiting in the inbox\n"
-            "     16384  taken from it, not planned yet\n"
-            "     32768  in entries not applied yet\n"
-            "     65536  in all\n"
-            "raft_message\n"
-            "      4096  waiting in the inbox\n"
-            "      4096  taken from it for one round\n"
-            "     65536  forwarded proposals and outcomes\n"
-            "      8192  being decoded, or of other replicas in the process\n"
-            "     81920  in all\n"
-            "proposal_batch\n"
-            "      4096  proposed and not applied\n"
-            "      4096  in all\n");
+TEST(PoolBudgetsTest, TheLimitsAddUpToThePoolsSizes) {
+  EXPECT_EQ(kProposalBudget.Total(), 65'536U);
+  EXPECT_EQ(kMessageBudget.Total(), 81'920U);
+  EXPECT_EQ(kBatchBudget.Total(), 4'096U);
 }
 
 TEST(PoolBudgetsTest, TheDefaultQueuesAreTheDeclaredLimits) {

@@ -42,7 +42,7 @@ TEST(SharedPagesTest, APageIsCopiedOncePerCopy) {
 
 TEST(SharedPagesTest, WithoutACopyNothingMoves) {
   Pages pages;
-  pages.Reserve(3 * Pages::kPageRows);
+  for (size_t page = 0; page < 3; ++page) pages.Mutable(page * Pages::kPageRows);
   const uint64_t* first = &pages.Mutable(0);
   {
     const Pages copy = pages;
