@@ -90,11 +90,6 @@ NodeId Fleet::Find(absl::string_view name) const {
   return row == PositionIndex::kNotFound ? kNoNode : IdOfRow(row);
 }
 
-const Profile& Fleet::profile(size_t row) const {
-  static const Profile& none = *new Profile;
-  return rooms_[row].is_node() ? profiles_.at(rooms_[row].profile) : none;
-}
-
 NodeView Fleet::view(NodeId node) const {
   CHECK(Contains(node)) << "node " << node;
   const size_t row = RowOf(node);
@@ -215,10 +210,7 @@ void Fleet::Release(const Demand& demand, const Holding& holding) {
   CHECK_GT(room.vms, 0u) << "node " << holding.node << " has no VM";
   Add(room, demand.resources, 1);
   if (demand.cells > 0 || holding.cells != 0) --numa_vms_[row];
-  if (--room.vms == 0) {
-    busy_until_[row] = 0;
-    ends_.Clear(row);
-  }
+  if (--room.vms == 0) ends_.Clear(row);
   if (room.parts != 0 && demand.needs_parts()) ReturnParts(parts_[room.parts], demand, holding);
   NoteChange(row);
 }

@@ -227,14 +227,8 @@ class Fleet {
   // Gives back what one of them took.
   void Release(const Demand& demand, const Holding& holding);
 
-  // When the last of its VMs is expected to end, as far as somebody said so, in seconds of the
-  // caller's clock; 0: nobody did, or it is empty.
-  uint32_t busy_until(size_t row) const { return busy_until_[row]; }
-  void KeepBusy(NodeId node, uint32_t until) {
-    busy_until_[RowOf(node)] = std::max(busy_until_[RowOf(node)], until);
-  }
-  // When the node is expected to become empty. Unlike busy_until, this forgets the VMs that have
-  // left, and is UINT32_MAX while a VM has no expected end.
+  // When the node is expected to become empty, in seconds of the caller's clock. UINT32_MAX while
+  // a VM has no expected end.
   uint32_t expected_end(size_t row) const {
     return ends_.count(row) < rooms_[row].vms ? UINT32_MAX : ends_.latest(row);
   }
@@ -243,15 +237,12 @@ class Fleet {
   size_t rows() const { return rooms_.size(); }
   const NodeRoom& room(size_t row) const { return rooms_[row]; }
   const NodeParts& parts(size_t row) const { return parts_[rooms_[row].parts]; }
-  bool has_parts() const { return part_slots_.size() > 0; }             // some node
-  bool has_cell_resources() const { return cell_resource_nodes_ > 0; }  // likewise
+  bool has_cell_resources() const { return cell_resource_nodes_ > 0; }  // some node
   const ProfileTable& profiles() const { return profiles_; }
   // The labels and taints of a row; none if it has no node.
   ProfileView attributes(size_t row) const {
     return rooms_[row].is_node() ? profiles_.view(rooms_[row].profile) : ProfileView();
   }
-  // The same as strings, which cost memory from the first call on: see ProfileTable::at.
-  const Profile& profile(size_t row) const;
   const ChangeLog& log() const { return log_; }            // of rows
   const ChangeLog& spec_log() const { return spec_log_; }  // rows added, updated or removed
 
@@ -306,7 +297,6 @@ class Fleet {
   PoolTable pools_;
   NameNumbers models_;
   NameNumbers others_;
-  std::vector<uint32_t> busy_until_;
   EndTimes ends_;
   std::vector<uint32_t> numa_vms_;  // by row: the VMs that ask for cells or have some
   size_t cell_resource_nodes_ = 0;

@@ -188,7 +188,6 @@ void Fleet::PutNode(size_t row, const NodeSpec& node, RegistrationId registratio
   if (row >= rooms_.size()) {
     rooms_.resize(row + 1);
     origins_.resize(row + 1);
-    busy_until_.resize(row + 1);
     ends_.Resize(row + 1);
     numa_vms_.resize(row + 1);
   }

@@ -224,10 +224,7 @@ class Ledger {
   void Count(const Claim& claim, const Holding& holding);
   void NoteOnNode(const Claim& claim, NodeId node) {
     if (claim.demand.uses_pools()) CountPools(claim, 1);
-    if (claim.until > 0) {
-      fleet_.KeepBusy(node, claim.until);
-      fleet_.ends_.Add(Fleet::RowOf(node), claim.until);
-    }
+    if (claim.until > 0) fleet_.ends_.Add(Fleet::RowOf(node), claim.until);
     for (size_t i = 0; i < claim.group_count; ++i) {
       groups_.AddMember(claim.groups[i], node);
       if (claim.demand.has_selector) groups_.CountSelectors(claim.groups[i], 1);

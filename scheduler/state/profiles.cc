@@ -108,12 +108,4 @@ void ProfileTable::Release(uint32_t number) {
   rows_[number].set = nullptr;
 }
 
-const Profile& ProfileTable::at(uint32_t number) const {
-  std::atomic<const Profile*>& copy = rows_[number].set->copy;
-  const Profile* first = copy.load(std::memory_order_acquire);
-  if (first != nullptr) return *first;
-  auto made = std::make_unique<const Profile>(view(number).Copy());
-  return copy.compare_exchange_strong(first, made.get()) ? *made.release() : *first;
-}
-
 }  // namespace blixard::scheduler

@@ -3,7 +3,6 @@
 #ifndef BLIXARD_SCHEDULER_STATE_PROFILES_H_
 #define BLIXARD_SCHEDULER_STATE_PROFILES_H_
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -72,9 +71,6 @@ class ProfileTable {
     const Set& set = *rows_[number].set;
     return {labels_, set.labels, set.others.get()};
   }
-  // Copies the set's strings at the first call, and keeps them for as long as the set exists.
-  // Concurrent readers may call it. view() is cheaper.
-  const Profile& at(uint32_t number) const;
 
   bool Contains(uint32_t number) const { return numbers_.Contains(number); }
   size_t end() const { return rows_.size(); }  // above every number
@@ -88,13 +84,10 @@ class ProfileTable {
   bool HasLabel(absl::string_view key) const { return labels_.HasKey(key); }  // any set
 
  private:
-  // Immutable, apart from `copy`. Every table that shares it has the same numbers for its labels.
+  // Immutable. Every table that shares it has the same numbers for its labels.
   struct Set {
-    ~Set() { delete copy.load(); }
-
     std::vector<uint32_t> labels;
     std::unique_ptr<const Profile> others;  // taints and tenants; null without any
-    mutable std::atomic<const Profile*> copy{nullptr};
   };
   struct Row {
     std::shared_ptr<const Set> set{};

@@ -44,14 +44,6 @@ void SlotSet::Take(uint32_t slot) {
   ++size_;
 }
 
-void SlotSet::Reserve(size_t slots) {
-  CHECK_LE(slots, size_t{kMaxSlots});
-  for (std::vector<uint64_t>& words : levels_) {
-    slots = (slots + kWordBits - 1) / kWordBits;
-    words.reserve(slots);
-  }
-}
-
 void SlotSet::Release(uint32_t slot) {
   CHECK(Contains(slot)) << "slot " << slot << " is free";
   uint32_t bit = slot;

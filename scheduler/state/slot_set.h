@@ -25,9 +25,6 @@ class SlotSet {
   // Takes this one, for what comes back from a snapshot. CHECKs that it is free.
   void Take(uint32_t slot);
 
-  // Room for `slots` without another allocation. CHECKs the bound.
-  void Reserve(size_t slots);
-
   // CHECKs that the slot is taken.
   void Release(uint32_t slot);
 

@@ -23,7 +23,6 @@ void Transaction::Allocate(const Claim& claim, const Holding& holding) {
   if (claim.demand.storage_pool == kNodesDefaultPool)
     return Allocate(BindDisk(claim, holding.node), holding);
   Ledger& ledger = journal_.ledger_;
-  if (claim.until > 0) SaveBusyUntil(holding.node);
   ledger.Restore(claim, holding);
   OnRollback([&ledger, claim, holding] { ledger.Uncount(claim, holding); });
 }
@@ -32,7 +31,6 @@ void Transaction::Release(const Claim& claim, const Holding& holding) {
   if (claim.demand.storage_pool == kNodesDefaultPool)
     return Release(BindDisk(claim, holding.node), holding);
   Ledger& ledger = journal_.ledger_;
-  SaveBusyUntil(holding.node);
   ledger.Uncount(claim, holding);
   OnRollback([&ledger, claim, holding] { ledger.Restore(claim, holding); });
   DropAtEnd(claim);
@@ -107,11 +105,6 @@ void Transaction::SetFailoverReserve(uint32_t percent) {
 void Transaction::DropAtEnd(const Claim& claim) {
   if (claim.tenant == TenantTable::TenantId{} && claim.group_count == 0) return;
   journal_.Push(journal_.cleanup_, [&ledger = journal_.ledger_, claim] { ledger.Drop(claim); });
-}
-
-// The value is a running maximum, so releasing a VM does not undo its effect.
-void Transaction::SaveBusyUntil(NodeId node) {
-  Save(journal_.ledger_.fleet_.busy_until_[Fleet::RowOf(node)]);
 }
 
 }  // namespace blixard::scheduler

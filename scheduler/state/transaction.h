@@ -114,7 +114,6 @@ class Transaction {
  private:
   Claim BindDisk(Claim claim, NodeId node) const;
   void DropAtEnd(const Claim& claim);
-  void SaveBusyUntil(NodeId node);
 
   Journal& journal_;
   const Journal::Action* mark_;

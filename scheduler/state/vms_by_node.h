@@ -15,7 +15,6 @@ class VmsByNode {
  public:
   void Insert(NodeId node, uint32_t slot);
   void Erase(NodeId node, uint32_t slot);
-  void Reserve(size_t slots) { links_.reserve(slots); }
 
   // The slots of the node's VMs in ascending order. O(v log v) for v VMs on the node.
   std::vector<uint32_t> List(NodeId node) const;

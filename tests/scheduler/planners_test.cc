@@ -20,7 +20,6 @@ void ExpectSameState(const Scheduler& a, const Scheduler& b) {
   for (size_t row = 0; row < a.fleet().rows(); ++row) {
     ASSERT_EQ(a.fleet().room(row).free, b.fleet().room(row).free);
     ASSERT_EQ(a.fleet().room(row).vms, b.fleet().room(row).vms);
-    ASSERT_EQ(a.fleet().busy_until(row), b.fleet().busy_until(row));
     ASSERT_EQ(a.fleet().expected_end(row), b.fleet().expected_end(row));
     ASSERT_TRUE(a.fleet().parts(row) == b.fleet().parts(row));
     ASSERT_EQ(a.VmsOn(Fleet::IdOfRow(row)).size(), a.fleet().room(row).vms);

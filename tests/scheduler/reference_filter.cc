@@ -26,7 +26,7 @@ Misfit CheckAttributes(const Ledger& ledger, const Claim& claim, size_t row) {
   if (!fleet.Contains(id) || fleet.is_cordoned(id) || fleet.is_unavailable(id)) {
     return Misfit::kCordoned;
   }
-  const Profile& node = fleet.profile(row);
+  const Profile node = fleet.attributes(row).Copy();
   if (!MatchesSelector(node.labels, *claim.vm)) return Misfit::kLabels;
   for (const Taint& taint : node.taints) {
     if (taint.effect == TaintEffect::kNoSchedule && !Tolerates(claim.vm->tolerations, taint)) {
@@ -57,7 +57,7 @@ std::string FindStorage(const Fleet& fleet, const Claim& claim, size_t row) {
   if (claim.demand.storage_pool != kNodesDefaultPool) return claim.vm->storage_pool;
   for (const PoolId id : fleet.pools().List()) {
     const PoolSpec& pool = fleet.pools().at(id).spec;
-    if (pool.is_default_storage && Selects(pool, fleet.profile(row))) return pool.name;
+    if (pool.is_default_storage && Selects(pool, fleet.attributes(row).Copy())) return pool.name;
   }
   return "";
 }

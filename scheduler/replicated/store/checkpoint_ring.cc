@@ -22,12 +22,4 @@ std::optional<Checkpoint> CheckpointRing::latest() const {
   return ring_[(added_ - 1) % kKept];
 }
 
-std::optional<StateDigest> CheckpointRing::FindDigest(raft::LogIndex index) const {
-  const auto end = ring_.begin() + static_cast<std::ptrdiff_t>(kept());
-  const auto found = std::find_if(
-      ring_.begin(), end, [&](const Checkpoint& checkpoint) { return checkpoint.index == index; });
-  if (found == end) return std::nullopt;
-  return found->digest;
-}
-
 }  // namespace blixard::scheduler

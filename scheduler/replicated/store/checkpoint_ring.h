@@ -50,9 +50,6 @@ class CheckpointRing {
   size_t kept() const { return std::min<uint64_t>(added_, kKept); }
   uint64_t interval() const { return interval_; }
 
-  // Nothing when there was no checkpoint at that index or it is forgotten.
-  std::optional<StateDigest> FindDigest(raft::LogIndex index) const;
-
  private:
   uint64_t interval_;
   std::array<DetailedCheckpoint, kKept> ring_{};

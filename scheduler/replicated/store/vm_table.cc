@@ -64,12 +64,4 @@ void VmTable::Erase(uint32_t slot) {
   slots_.Release(slot);
 }
 
-void VmTable::Reserve(size_t vms) {
-  CHECK_LE(vms, kMaxVms);
-  by_name_.Reserve(vms);
-  slots_.Reserve(vms);
-  by_node_.Reserve(vms);
-  vms_.Reserve(vms);
-}
-
 }  // namespace blixard::scheduler

@@ -90,9 +90,6 @@ class VmTable {
   std::vector<uint32_t> SlotsOn(NodeId node) const { return by_node_.List(node); }
   const VmsByNode& by_node() const { return by_node_; }
 
-  // Room for `vms` VMs without another allocation.
-  void Reserve(size_t vms);
-
   size_t size() const { return slots_.size(); }
 
   VmTableImage Freeze() const { return {.slots = slots_, .vms = vms_}; }

@@ -153,7 +153,7 @@ TEST_F(EmbeddedClusterTest, ThrowingScoreFailsOnlyItsRequest) {
   options_.scores = {
       [](const scheduler::Fleet& fleet, scheduler::NodeId node, const scheduler::VmSpec&) {
         return std::stof(
-            *scheduler::FindLabel(fleet.profile(scheduler::Fleet::RowOf(node)).labels, "price"));
+            std::string(*fleet.attributes(scheduler::Fleet::RowOf(node)).FindLabel("price")));
       }};
   Start(3);
   AddNode("a", "traits { labels { key: 'price' value: 'none' } }");

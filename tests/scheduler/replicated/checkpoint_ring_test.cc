@@ -32,15 +32,13 @@ TEST(CheckpointRingTest, IsTheFirstCommandEntryAtOrBeyondAMultiple) {
 TEST(CheckpointRingTest, KeepsTheLatestAndForgetsTheOldest) {
   CheckpointRing ring(1);
   EXPECT_FALSE(ring.latest().has_value());
-  EXPECT_FALSE(ring.FindDigest({0}).has_value());
   for (uint64_t index = 1; index <= CheckpointRing::kKept + 2; ++index) {
     ring.Add(CheckpointAt(index));
     EXPECT_EQ(ring.latest(), CheckpointAt(index));
   }
-  EXPECT_FALSE(ring.FindDigest({2}).has_value());
-  EXPECT_EQ(ring.FindDigest({3}), CheckpointAt(3).digest);
-  EXPECT_EQ(ring.FindDigest({CheckpointRing::kKept + 2}),
-            CheckpointAt(CheckpointRing::kKept + 2).digest);
+  uint64_t next = 3;
+  ring.ForEach([&](const Checkpoint& kept) { EXPECT_EQ(kept, CheckpointAt(next++)); });
+  EXPECT_EQ(next, CheckpointRing::kKept + 3);
 }
 
 TEST(CheckpointRingTest, KeepsThePartsThatItWasGiven) {

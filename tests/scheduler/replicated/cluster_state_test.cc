@@ -119,12 +119,12 @@ TEST(ClusterStateTest, PlacementsAndRequestsHaveDigestsOfTheirOwn) {
   ClusterState state(kLimits);
   ASSERT_NO_FATAL_FAILURE(FillSmall(state));
   const StateDigest placements = state.placement_digest();
-  const StateDigest requests = state.requests_digest();
+  const StateDigest requests = state.digest_parts().requests;
   RecordOutcome(state, 9, OutcomeCode::kOk);
   EXPECT_EQ(state.placement_digest(), placements);
-  EXPECT_FALSE(state.requests_digest() == requests);
+  EXPECT_FALSE(state.digest_parts().requests == requests);
   StateDigest sum = state.placement_digest();
-  EXPECT_EQ(state.digest(), sum += state.requests_digest());
+  EXPECT_EQ(state.digest(), sum += state.digest_parts().requests);
   EXPECT_EQ(state.digest(), state.digest_parts().Sum());
 }
 

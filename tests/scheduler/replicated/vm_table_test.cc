@@ -54,7 +54,6 @@ TEST(VmTableTest, AgreesWithAMapUnderRandomChurn) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     std::mt19937_64 random(seed);
     VmTable vms;
-    if (seed % 2 == 0) vms.Reserve(3000);
     std::map<std::string, uint64_t> present;
     for (uint64_t step = 1; step < 20000; ++step) {
       const std::string name = absl::StrCat("vm-", random() % 3000);
