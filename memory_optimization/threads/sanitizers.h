@@ -1,5 +1,5 @@
-// Which sanitizer this is built with:
-// BLIXARD_ADDRESS_SANITIZER and BLIXARD_THREAD_SANITIZER are defined when it is.
+// Which sanitizer this is built with: BLIXARD_ADDRESS_SANITIZER and BLIXARD_THREAD_SANITIZER are
+// defined when it is.
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_THREADS_SANITIZERS_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_THREADS_SANITIZERS_H_
 

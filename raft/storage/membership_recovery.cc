@@ -20,10 +20,6 @@
 namespace blixard::raft {
 namespace {
 
-bool Contains(const std::vector<ReplicaId>& ids, ReplicaId id) {
-  return std::find(ids.begin(), ids.end(), id) != ids.end();
-}
-
 // The log as its own files describe it, after a look that changes nothing.
 absl::StatusOr<WalOptions> DescribeLog(FileSystem& files, memory::BufferPool& payloads,
                                        const std::string& directory) {
@@ -47,7 +43,7 @@ absl::Status CheckRequest(const MembershipRecoveryOptions& options, ReplicaId re
   wanted.voters = options.voters;
   absl::Status valid = CheckConfiguration(wanted);
   if (!valid.ok()) return valid;
-  if (Contains(options.voters, replica)) return absl::OkStatus();
+  if (std::ranges::contains(options.voters, replica)) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
       "voters: must include replica ", static_cast<uint64_t>(replica), ", which owns this log"));
 }
@@ -104,10 +100,12 @@ class Plan {
     }
     ConfigurationChange change;
     for (const ReplicaId id : voters) {
-      if (!Contains(now_.voters, id)) change.changes.push_back({MemberChangeType::kAddVoter, id});
+      if (!std::ranges::contains(now_.voters, id))
+        change.changes.push_back({MemberChangeType::kAddVoter, id});
     }
     for (const ReplicaId id : now_.voters) {
-      if (!Contains(voters, id)) change.changes.push_back({MemberChangeType::kRemove, id});
+      if (!std::ranges::contains(voters, id))
+        change.changes.push_back({MemberChangeType::kRemove, id});
     }
     if (change.changes.empty()) return absl::OkStatus();
     if (change.changes.size() == 1) return Take(change);

@@ -24,7 +24,6 @@ namespace {
 
 using checker_internal::DescribeDifference;
 using checker_internal::DescribeEvents;
-using checker_internal::FrozenView;
 using checker_internal::LoggedEntry;
 using checker_internal::Member;
 using checker_internal::Outcomes;

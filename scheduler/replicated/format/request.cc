@@ -21,10 +21,6 @@ size_t VariableBytes(const Request& request) {
   return request.body.size() + request.preconditions.size();
 }
 
-bool HasResources(RequestOp op) {
-  return op == RequestOp::kRegisterNode || op == RequestOp::kCreateVm || op == RequestOp::kAddNode;
-}
-
 bool IsKnown(RequestOp op) {
   return (op >= RequestOp::kRegisterNode && op <= RequestOp::kDeleteVm) || HasBody(op);
 }

@@ -58,6 +58,10 @@ constexpr bool HasBody(RequestOp op) {
   return op >= RequestOp::kAddNode && op <= RequestOp::kLifecycle;
 }
 
+constexpr bool HasResources(RequestOp op) {
+  return op == RequestOp::kRegisterNode || op == RequestOp::kCreateVm || op == RequestOp::kAddNode;
+}
+
 struct Request {
   RequestOp op = RequestOp::kCreateVm;
   RequestId id{};

@@ -28,10 +28,6 @@ bool IsNameOf(CommandOp op, absl::string_view name) {
 
 void PutOp(CommandOp op, memory::ByteWriter& out) { out.Put(static_cast<uint8_t>(op)); }
 
-void PutName(absl::string_view name, memory::ByteWriter& out) {
-  for (const char byte : name) out.Put(static_cast<uint8_t>(byte));
-}
-
 }  // namespace
 
 bool IsValidRecord(const RequestRecord& record) {
@@ -54,7 +50,7 @@ RecordBytes EncodeRecord(const RequestRecord& record) {
     out.Put(outcome.no_fit.lack_memory);
     out.Put(outcome.no_fit.lack_disk);
   }
-  PutName(record.request.name, out);
+  out.PutView(record.request.name);
   encoded.size = out.position();
   return encoded;
 }
@@ -85,11 +81,10 @@ absl::StatusOr<RequestRecord> DecodeRecord(absl::string_view bytes) {
 RecordBytes EncodeReuse(const EarlierRequest& earlier) {
   RecordBytes encoded;
   memory::ByteWriter out(absl::MakeSpan(encoded.bytes));
-  for (const char byte : EncodeOutcome({.code = OutcomeCode::kIdReused})) {
-    out.Put(static_cast<uint8_t>(byte));
-  }
+  const auto outcome = EncodeOutcome({.code = OutcomeCode::kIdReused});
+  out.PutView({outcome.data(), outcome.size()});
   PutOp(earlier.op, out);
-  if (earlier.op != CommandOp::kPlaceVms) PutName(earlier.name, out);
+  if (earlier.op != CommandOp::kPlaceVms) out.PutView(earlier.name);
   encoded.size = out.position();
   return encoded;
 }

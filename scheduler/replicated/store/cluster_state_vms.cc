@@ -11,7 +11,6 @@
 #include "scheduler/replicated/store/change_details.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/state_elements.h"
-#include "scheduler/replicated/store/state_rows.h"
 
 namespace blixard::scheduler {
 
