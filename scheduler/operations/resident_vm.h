@@ -8,13 +8,19 @@
 
 #include "absl/types/span.h"
 #include "scheduler/model/demand.h"
-#include "scheduler/model/eviction.h"
 #include "scheduler/model/load.h"
 #include "scheduler/model/types.h"
 #include "scheduler/state/ledger.h"
 #include "scheduler/state/placed_vm.h"
 
 namespace blixard::scheduler {
+
+// What a drain may do with a running VM.
+enum class EvictionStrategy : uint8_t {
+  kMigrate = 0,  // live
+  kRestart = 1,  // stop it, and start it on another node
+  kStop = 2,     // stop it, and leave it on its node until the maintenance ends
+};
 
 // A VM that is booked in the ledger. The ledger may also hold bookings of no listed VM, such as
 // migration targets and reservations. Planners leave those in place.

@@ -11,7 +11,6 @@
 #include "absl/status/status.h"
 #include "scheduler/replicated/commands/apply_patch.h"
 #include "scheduler/replicated/commands/commands.h"
-#include "scheduler/replicated/commands/host_registration.h"
 #include "scheduler/replicated/commands/ownership.h"
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"

@@ -11,7 +11,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "scheduler/model/no_fit.h"
 #include "scheduler/model/types.h"
 
 namespace blixard::scheduler {
@@ -57,6 +56,17 @@ enum class BatchStop : uint32_t {
 
 // Stored in place of a node ID; see Outcome::first_vm.
 inline constexpr NodeId kPlacedAtOnce{UINT32_MAX};
+
+// Why no node took a VM.
+// Each node is counted once, under the first resource it lacks: the three lacks add up to `nodes`.
+struct NoFit {
+  uint32_t nodes = 0;  // nodes looked at
+  uint32_t lack_vcpu = 0;
+  uint32_t lack_memory = 0;
+  uint32_t lack_disk = 0;
+
+  friend bool operator==(const NoFit&, const NoFit&) = default;
+};
 
 struct Outcome {
   OutcomeCode code = OutcomeCode::kInvalid;

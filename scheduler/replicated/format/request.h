@@ -80,6 +80,9 @@ struct Request {
   uint32_t kept_traits = 0;
 };
 
+// The `tenant` of a RequestOp::kAddNode whose agent is about to join.
+inline constexpr absl::string_view kRegisteredByAgent = "agent";
+
 // What a replica takes in one request: a batch of 1,000 VMs with long names has a third of it.
 inline constexpr size_t kMaxBodyBytes = size_t{240} << 10;
 

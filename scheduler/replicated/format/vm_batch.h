@@ -21,11 +21,11 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "scheduler/model/demand.h"
-#include "scheduler/model/no_fit.h"
 #include "scheduler/model/node_view.h"
 #include "scheduler/model/refusal.h"
 #include "scheduler/model/resources.h"
 #include "scheduler/model/types.h"
+#include "scheduler/replicated/format/outcome.h"
 
 namespace blixard::scheduler {
 

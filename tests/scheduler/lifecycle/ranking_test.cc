@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "scheduler/replicated/commands/host_registration.h"
+#include "scheduler/replicated/format/request.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 
 namespace blixard::scheduler::lifecycle {
