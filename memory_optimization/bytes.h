@@ -14,7 +14,6 @@
 
 #include <compare>
 #include <cstddef>
-#include <optional>
 #include <type_traits>
 #include <utility>
 
@@ -23,7 +22,6 @@
 #include "absl/strings/string_view.h"
 #include "memory_optimization/buffer_pool.h"
 #include "memory_optimization/bytes/foreign_block.h"
-#include "memory_optimization/logging/check.h"
 #include "memory_optimization/pools/shared_block.h"
 
 namespace blixard::memory {

@@ -3,7 +3,6 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_EPOCH_STRING_POOL_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_EPOCH_STRING_POOL_H_
 
-#include <cstddef>
 #include <optional>
 
 #include "absl/status/statusor.h"

@@ -4,7 +4,6 @@
 #define BLIXARD_MEMORY_OPTIMIZATION_VECTOR_POOL_H_
 
 #include <cstddef>
-#include <string>
 #include <vector>
 
 #include "memory_optimization/object_pool.h"

@@ -5,8 +5,6 @@
 #include <grpcpp/version_info.h>
 
 #include <cstddef>
-#include <new>
-#include <type_traits>
 #include <utility>
 
 #include "memory_optimization/pools/shared_block.h"

@@ -10,7 +10,6 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <type_traits>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"

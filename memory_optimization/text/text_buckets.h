@@ -21,7 +21,6 @@
 #include <cstdint>
 
 #include "memory_optimization/text/text_bucket.h"
-#include "memory_optimization/threads/atomics.h"
 
 namespace blixard::memory::internal {
 

@@ -4,7 +4,6 @@
 #define BLIXARD_MEMORY_OPTIMIZATION_TRACKER_ALLOCATION_GUARD_H_
 
 #include <cstddef>
-#include <cstdint>
 
 #include "memory_optimization/tracker/allocation_threads.h"
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 #include <new>
-#include <numeric>
 #include <utility>
 
 #include "memory_optimization/allocation_switch.h"

@@ -16,7 +16,6 @@
 #include "raft/core/heartbeat_rounds.h"
 #include "raft/core/message.h"
 #include "raft/core/node_status.h"
-#include "raft/core/outbox.h"
 #include "raft/core/pending_reads.h"
 #include "raft/core/progress.h"
 #include "raft/core/replica_state.h"

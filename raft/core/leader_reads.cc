@@ -1,5 +1,4 @@
 // Linearizable reads without an entry (thesis 6.4): by a round of heartbeats or by a lease.
-#include <algorithm>
 
 #include "raft/core/leader.h"
 #include "raft/core/quorum.h"

@@ -15,13 +15,11 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <type_traits>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "raft/core/types.h"
 #include "raft/runtime/log_clock.h"
 #include "raft/runtime/repeat_terms.h"
 #include "raft/runtime/request_id.h"

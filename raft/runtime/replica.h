@@ -22,7 +22,6 @@
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/replica_request.h"
 #include "raft/runtime/replica_status.h"
-#include "raft/runtime/stage_clock.h"
 #include "raft/runtime/stage_latencies.h"
 #include "raft/runtime/state_machine.h"
 #include "raft/runtime/transport.h"

@@ -2,7 +2,6 @@
 #ifndef BLIXARD_RAFT_RUNTIME_SNAPSHOT_BYTES_H_
 #define BLIXARD_RAFT_RUNTIME_SNAPSHOT_BYTES_H_
 
-#include <memory>
 #include <string>
 #include <utility>
 

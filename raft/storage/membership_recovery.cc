@@ -1,12 +1,10 @@
 #include "raft/storage/membership_recovery.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/string_view.h"
 #include "raft/core/checksum.h"
 #include "raft/core/configuration_change.h"
 #include "raft/core/configuration_codec.h"

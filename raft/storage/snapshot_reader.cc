@@ -1,8 +1,6 @@
 #include "raft/storage/snapshot_reader.h"
 
 #include <algorithm>
-#include <array>
-#include <cstring>
 #include <string>
 #include <utility>
 

@@ -1,7 +1,5 @@
 #include "raft/storage/snapshot_store.h"
 
-#include <glog/logging.h>
-
 #include <algorithm>
 #include <utility>
 

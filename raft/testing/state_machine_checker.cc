@@ -13,7 +13,6 @@
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/types.h"
 #include "raft/runtime/durable_state_machine.h"
-#include "raft/runtime/pass_through_planner.h"
 #include "raft/runtime/session_planner.h"
 #include "raft/runtime/snapshots/snapshot_access.h"
 #include "raft/testing/checker_model.h"

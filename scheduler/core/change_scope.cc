@@ -8,7 +8,6 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "absl/strings/string_view.h"
 #include "scheduler/core/change_format.h"
 #include "scheduler/core/change_journal.h"
 #include "scheduler/core/codec.h"

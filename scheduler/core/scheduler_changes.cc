@@ -11,7 +11,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "absl/types/span.h"
 #include "scheduler/core/change_format.h"
 #include "scheduler/core/change_journal.h"
 #include "scheduler/core/change_scope.h"

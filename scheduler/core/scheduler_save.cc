@@ -1,7 +1,6 @@
 // Scheduler::Save and Scheduler::Load.
 #include <algorithm>
 #include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>

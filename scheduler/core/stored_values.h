@@ -11,7 +11,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "memory_optimization/byte_reader.h"
 #include "memory_optimization/byte_writer.h"
 #include "scheduler/archive/spec_archive.h"
 #include "scheduler/core/codec.h"

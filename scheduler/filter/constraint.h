@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <memory_resource>
 #include <string>
-#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"

@@ -1,7 +1,6 @@
 // A cordoned node takes no new VMs. Neither does one that is unavailable, or that the claim
 // excludes.
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>

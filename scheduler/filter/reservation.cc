@@ -6,7 +6,6 @@
 #include "absl/strings/string_view.h"
 #include "scheduler/filter/filters.h"
 #include "scheduler/index/set_kernels.h"
-#include "scheduler/state/profiles.h"
 
 namespace blixard::scheduler {
 namespace {

@@ -7,7 +7,6 @@
 #include "scheduler/filter/filters.h"
 #include "scheduler/index/set_kernels.h"
 #include "scheduler/model/labels.h"
-#include "scheduler/state/profiles.h"
 
 namespace blixard::scheduler {
 namespace {

@@ -1,7 +1,6 @@
 #include "scheduler/index/set_cache.h"
 
 #include <algorithm>
-#include <bit>
 
 #include "memory_optimization/byte_writer.h"
 #include "scheduler/index/set_kernels.h"

@@ -19,7 +19,6 @@
 #include "scheduler/operations/work_costs.h"
 #include "scheduler/search/memory_limit.h"
 #include "scheduler/search/query.h"
-#include "scheduler/state/profiles.h"
 #include "scheduler/state/spec_table.h"
 
 namespace blixard::scheduler {

@@ -14,7 +14,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "scheduler/model/labels.h"
 #include "scheduler/operations/lost_vms.h"
 #include "scheduler/operations/spare_nodes.h"
 #include "scheduler/operations/ties.h"

@@ -13,7 +13,6 @@
 #include "scheduler/planners/place.h"
 #include "scheduler/search/query.h"
 #include "scheduler/search/select_node.h"
-#include "scheduler/state/node_parts.h"
 #include "scheduler/state/transaction.h"
 
 namespace blixard::scheduler {

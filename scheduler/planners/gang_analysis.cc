@@ -6,7 +6,6 @@
 #include <map>
 #include <numeric>
 #include <tuple>
-#include <utility>
 
 #include "scheduler/index/set_kernels.h"
 #include "scheduler/model/demand.h"

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <memory>
 #include <utility>
-#include <vector>
 
 #include "memory_optimization/arena.h"
 #include "memory_optimization/split_mix.h"

@@ -1,7 +1,5 @@
 #include "scheduler/state/ledger.h"
 
-#include <glog/logging.h>
-
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"

@@ -3,9 +3,7 @@
 #define BLIXARD_SCHEDULER_STATE_NAME_NUMBERS_H_
 
 #include <array>
-#include <cstddef>
 #include <cstdint>
-#include <string>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"

@@ -4,8 +4,6 @@
 
 #include <algorithm>
 
-#include "absl/strings/str_cat.h"
-
 namespace blixard::raft {
 
 uint64_t LatencySnapshot::PerMille(uint64_t per_mille) const {

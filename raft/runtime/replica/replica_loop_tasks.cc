@@ -1,5 +1,4 @@
 // What the loop has others store and apply, and what becomes of it.
-#include <glog/logging.h>
 
 #include <utility>
 

@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
 #include "raft/core/feature_level.h"
 #include "raft/core/message_check.h"
 #include "raft/runtime/replica/replica_duty.h"

@@ -9,7 +9,6 @@
 #include <array>
 #include <bit>
 #include <cerrno>
-#include <chrono>
 #include <climits>
 #include <ctime>
 #include <utility>

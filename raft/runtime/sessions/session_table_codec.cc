@@ -12,11 +12,9 @@
 //                 4  fingerprint; in format 2
 //
 // There is one encoding of each state, and the digest is taken over the same parts.
-#include <glog/logging.h>
 
 #include <algorithm>
 #include <cstring>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/byte_reader.h"

@@ -1,6 +1,5 @@
 // Adds, updates and removes nodes. The log gets the whole resulting node.
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "absl/strings/string_view.h"
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/commands/ownership.h"
 #include "scheduler/replicated/lifecycle/controllers/controllers.h"

@@ -2,11 +2,8 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_FORMAT_COMMAND_H_
 #define BLIXARD_SCHEDULER_REPLICATED_FORMAT_COMMAND_H_
 
-#include <cstddef>
 #include <cstdint>
-#include <optional>
 
-#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "raft/core/types.h"
 #include "raft/runtime/repeat_terms.h"

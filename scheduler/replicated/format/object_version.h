@@ -11,7 +11,6 @@
 #include "scheduler/model/resources.h"
 #include "scheduler/model/types.h"
 #include "scheduler/state/groups.h"
-#include "scheduler/state/pools.h"
 #include "scheduler/state/tenants.h"
 
 namespace blixard::scheduler {

@@ -3,10 +3,8 @@
 #include <glog/logging.h>
 
 #include <algorithm>
-#include <array>
 #include <bit>
 
-#include "absl/types/span.h"
 #include "memory_optimization/byte_reader.h"
 #include "memory_optimization/byte_writer.h"
 #include "scheduler/model/names.h"

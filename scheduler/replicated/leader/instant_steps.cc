@@ -10,7 +10,6 @@
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/controllers/nodes.h"
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
-#include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/search/load_penalty.h"
 
 namespace blixard::scheduler::lifecycle {

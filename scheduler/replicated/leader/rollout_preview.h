@@ -8,7 +8,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "scheduler/replicated/leader/dry_run.h"

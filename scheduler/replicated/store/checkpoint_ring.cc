@@ -2,8 +2,6 @@
 
 #include <glog/logging.h>
 
-#include <algorithm>
-
 namespace blixard::scheduler {
 
 CheckpointRing::CheckpointRing(uint64_t interval) : interval_(interval) { CHECK_GT(interval, 0u); }

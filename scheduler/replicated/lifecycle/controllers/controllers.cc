@@ -13,7 +13,6 @@
 #include "scheduler/replicated/lifecycle/controllers/parking.h"
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
 #include "scheduler/replicated/lifecycle/controllers/submission.h"
-#include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/search/memory_limit.h"

@@ -11,7 +11,6 @@
 #include "scheduler/replicated/lifecycle/controllers/returned_hosts.h"
 #include "scheduler/replicated/lifecycle/editor/blocker.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
-#include "scheduler/replicated/lifecycle/editor/vm_states.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {

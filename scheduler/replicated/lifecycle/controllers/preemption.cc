@@ -16,7 +16,6 @@
 #include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/controllers/pending_requests.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
-#include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/attempt.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"

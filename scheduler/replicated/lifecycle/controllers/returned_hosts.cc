@@ -11,7 +11,6 @@
 #include "scheduler/replicated/lifecycle/controllers/maintenance.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
-#include "scheduler/replicated/lifecycle/editor/vm_states.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {

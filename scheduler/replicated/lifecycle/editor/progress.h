@@ -3,13 +3,10 @@
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_PROGRESS_H_
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "scheduler/replicated/lifecycle/editor/blocker.h"
 #include "scheduler/replicated/lifecycle/editor/editor.h"
 
 namespace blixard::scheduler::lifecycle {

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/short_text.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/store/ownership.h"

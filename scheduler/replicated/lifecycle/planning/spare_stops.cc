@@ -4,7 +4,6 @@
 #include <map>
 #include <optional>
 
-#include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
