@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "absl/cleanup/cleanup.h"
 #include "raft/core/checksum.h"
 #include "rpc/client/handshake_probe.h"
 #include "rpc/client/steady_timer.h"
@@ -13,36 +14,6 @@
 #include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
-namespace {
-
-// Cancels a call that is silent for too long.
-class Patience {
- public:
-  Patience(std::shared_ptr<grpc::ClientContext> context, absl::Duration limit)
-      : context_(std::move(context)), limit_(limit) {
-    Begin();
-  }
-  ~Patience() { SteadyTimer::Shared().Forget(ticket_); }
-  Patience(const Patience&) = delete;
-  Patience& operator=(const Patience&) = delete;
-
-  void Renew() {
-    SteadyTimer::Shared().Forget(ticket_);
-    Begin();
-  }
-
- private:
-  void Begin() {
-    ticket_ =
-        SteadyTimer::Shared().Set(After(limit_), [context = context_] { context->TryCancel(); });
-  }
-
-  const std::shared_ptr<grpc::ClientContext> context_;
-  const absl::Duration limit_;
-  SteadyTimer::Ticket ticket_;
-};
-
-}  // namespace
 
 absl::Status SaveState(const SaveOptions& options,
                        absl::FunctionRef<absl::Status(absl::string_view)> write) {
@@ -51,7 +22,12 @@ absl::Status SaveState(const SaveOptions& options,
   if (!channel.ok()) return channel.status();
   const auto stub = v1::Backup::NewStub(*channel);
   const auto context = std::make_shared<grpc::ClientContext>();
-  Patience patience(context, options.silence);
+  // Cancels a call that is silent for too long.
+  const auto set_timer = [&] {
+    return SteadyTimer::Shared().Set(After(options.silence), [context] { context->TryCancel(); });
+  };
+  SteadyTimer::Ticket timer = set_timer();
+  const absl::Cleanup forget_timer = [&] { SteadyTimer::Shared().Forget(timer); };
   v1::SaveBackupRequest request;
   request.set_consistency(options.consistency);
   const auto stream = stub->Save(context.get(), request);
@@ -60,7 +36,8 @@ absl::Status SaveState(const SaveOptions& options,
   uint32_t crc32c = 0;
   absl::Status status = absl::DataLossError("the backup was truncated in transfer");
   while (stream->Read(&piece)) {
-    patience.Renew();
+    SteadyTimer::Shared().Forget(timer);
+    timer = set_timer();
     bytes += piece.data().size();
     crc32c = raft::ExtendCrc32c(crc32c, piece.data());
     if (absl::Status written = write(piece.data()); !written.ok()) {

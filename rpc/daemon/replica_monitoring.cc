@@ -12,6 +12,7 @@
 #include "rpc/client/state_differences.h"
 #include "rpc/daemon/process_log.h"
 #include "rpc/daemon/replica_parts.h"
+#include "rpc/daemon/status_changes.h"
 #include "rpc/monitoring/health.h"
 #include "rpc/net/host_port.h"
 #include "rpc/net/listening.h"
@@ -34,8 +35,8 @@ absl::Status WrongState(const StateDifference& difference, const std::string& da
 
 void ReplicaServer::Parts::StartChecks() {
   const auto find_address = [this](raft::ReplicaId id) { return transport->AddressOf(id); };
-  health.emplace(*server, admission->load());
-  log.emplace(find_address);
+  const absl::Status starting = absl::UnavailableError("the replica is starting");
+  ReportHealth({.runs = absl::OkStatus(), .reads = starting, .writes = starting});
   self_checker.emplace(SelfCheck::kPollInterval, [this] { CheckSelf(); });
   disk_prober.emplace(kDiskProbeInterval,
                       self_check->watchdog().Watch("the disk probe", [this] { ProbeDisk(); }));
@@ -74,7 +75,7 @@ void ReplicaServer::Parts::CheckSelf() {
   const std::string stall = self_check->watchdog().FindStall();
   if (stall.empty()) return;
   const absl::Status stalled = absl::UnavailableError(stall);
-  health->Update({.runs = stalled, .reads = stalled, .writes = stalled});  // PollStatus may hang
+  ReportHealth({.runs = stalled, .reads = stalled, .writes = stalled});  // PollStatus may hang
   if (replica.leader() != options.id || now < next_transfer_at) return;
   // Not more often, because the other replicas may be stalled too.
   next_transfer_at = now + std::chrono::seconds(options.stall_timeout_s);
@@ -111,11 +112,32 @@ void ReplicaServer::Parts::CheckLeader(const v1::ReplicaStatus& self,
   on_disk->replica().Request({.kind = raft::ReplicaRequest::Kind::kTransfer, .to = successor});
 }
 
+// Answers grpc.health.v1.Health. Health::runs is asked for with an empty name or a full service
+// name. "connections" is served unless the server is overloaded. Thread-safe.
+void ReplicaServer::Parts::ReportHealth(const Health& health) {
+  server->SetServing("", health.runs.ok());
+  for (const std::string& name : server->ServiceNames()) server->SetServing(name, health.runs.ok());
+  server->SetServing("reads", health.reads.ok());
+  server->SetServing("writes", health.writes.ok());
+  server->SetServing("connections", admission->load().Sample().overload.ok());
+}
+
+void ReplicaServer::Parts::LogChanges(raft::ReplicaStatus now) {
+  const auto find_address = [this](raft::ReplicaId id) { return transport->AddressOf(id); };
+  for (const StatusChange& change : FindStatusChanges(logged_status, now, find_address)) {
+    const std::string line =
+        absl::StrCat("replica ", static_cast<uint64_t>(now.node.id), ": ", change.text);
+    LOG_IF(WARNING, change.is_bad) << line;
+    LOG_IF(INFO, !change.is_bad) << line;
+  }
+  logged_status = std::move(now);
+}
+
 void ReplicaServer::Parts::PollStatus() {
   raft::ReplicaStatus status = Status();
   self_check->ObservePeers(status.node, std::chrono::steady_clock::now());
-  health->Update(HealthOf(status, self_check->Results().read, state_machine.Summary()));
-  log->Update(std::move(status));
+  ReportHealth(HealthOf(status, self_check->Results().read, state_machine.Summary()));
+  LogChanges(std::move(status));
   self_check->ObserveFiles(ReloadCredentials(options.tls, FileWatch::Reload::kIfDue));
   ObserveCertificates();
 }

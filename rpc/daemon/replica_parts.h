@@ -12,14 +12,13 @@
 
 #include "raft/runtime/replica.h"
 #include "raft/runtime/replica_on_disk.h"
-#include "rpc/daemon/health_report.h"
 #include "rpc/daemon/option_rules.h"
 #include "rpc/daemon/peer_flag_transport.h"
 #include "rpc/daemon/replica_server.h"
 #include "rpc/daemon/state_watch.h"
-#include "rpc/daemon/status_log.h"
 #include "rpc/daemon/unreachable_leader.h"
 #include "rpc/dashboard/dashboard.h"
+#include "rpc/monitoring/health.h"
 #include "rpc/monitoring/monitoring_port.h"
 #include "rpc/monitoring/reading.h"
 #include "rpc/monitoring/repeating_thread.h"
@@ -65,6 +64,8 @@ struct ReplicaServer::Parts {
   void ProbeDisk();
   void CheckLeader(const v1::ReplicaStatus& self, const std::vector<v1::ReplicaStatus>& peers,
                    bool missed_leader);
+  void ReportHealth(const Health& health);
+  void LogChanges(raft::ReplicaStatus now);
   void PollStatus();
   void ObserveCertificates();
   Reading Read();
@@ -108,14 +109,13 @@ struct ReplicaServer::Parts {
   std::shared_ptr<LocalChannel> local_channel;
   std::unique_ptr<GrpcServer> raft_server;                 // only with a separate Raft address
   std::chrono::steady_clock::time_point next_transfer_at;  // only used by self_checker
-  std::optional<HealthReport> health;
   std::optional<RepeatingThread> self_checker;
   raft::LogIndex probed_at;  // only used by disk_prober
   std::optional<RepeatingThread> disk_prober;
-  std::optional<StatusLog> log;
-  std::optional<RepeatingThread> status_poller;  // updates health and log
-  std::optional<dashboard::Dashboard> site;      // only with an HTTP port
-  UnreachableLeader unreachable_leader;          // only used by watch
+  raft::ReplicaStatus logged_status;  // only used by status_poller
+  std::optional<RepeatingThread> status_poller;
+  std::optional<dashboard::Dashboard> site;  // only with an HTTP port
+  UnreachableLeader unreachable_leader;      // only used by watch
   std::optional<StateWatch> watch;
   std::unique_ptr<MonitoringPort> monitoring;
 };

@@ -3,18 +3,20 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <iostream>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "rpc/daemon/embedded_service.h"
 #include "rpc/daemon/pool_trimmer.h"
 #include "rpc/daemon/process_log.h"
-#include "rpc/daemon/reload.h"
 #include "rpc/daemon/serve_flags.h"
 #include "rpc/daemon/service_manager.h"
 #include "rpc/daemon/settings.h"
@@ -30,17 +32,32 @@ int Usage(const absl::Status& wrong) {
   return 2;
 }
 
-std::vector<ReloadStep> StepsFor(EmbeddedService& service) {
-  const auto reconfigure = [&service](const ServeFlags& flags) {
-    return service.Reconfigure(flags.service);
-  };
-  return {{"log-level", reconfigure},
-          {"log-format", reconfigure},
-          {"client-calls", reconfigure},
-          {"client-calls-per-second", reconfigure}};
+// Reads all settings anew, and logs which of those that differ from `at_start` need a restart. If
+// any is invalid, nothing changes.
+void ReloadSettings(const SettingsSource& source, const Settings& at_start,
+                    EmbeddedService& service) {
+  constexpr std::array<absl::string_view, 4> kReloadable = {
+      "log-level", "log-format", "client-calls", "client-calls-per-second"};
+  const absl::StatusOr<Settings> settings = source.Read();
+  const absl::Status valid = settings.ok() ? settings->flags.Parse().status() : settings.status();
+  if (!valid.ok()) {
+    LOG(ERROR) << "reload failed, keeping the current settings: " << valid.message();
+    return;
+  }
+  const absl::Status applied = service.Reconfigure(settings->flags.service);
+  for (const absl::string_view name : kReloadable) {
+    LOG_IF(INFO, applied.ok()) << "reload: " << name << ": done";
+    LOG_IF(ERROR, !applied.ok()) << "reload: " << name << ": " << applied.message();
+  }
+  const std::set<absl::string_view> before = absl::StrSplit(at_start.text, '\n');
+  for (const absl::string_view line : absl::StrSplit(settings->text, '\n')) {
+    const bool is_reloaded = std::ranges::contains(kReloadable, line.substr(0, line.find('=')));
+    LOG_IF(WARNING, !is_reloaded && !before.contains(line))
+        << "reload: " << line << " takes effect after a restart";
+  }
 }
 
-// Not a ReloadStep, because one invalid file makes all settings invalid.
+// Apart from the settings, because one invalid file makes all settings invalid.
 void ReloadCertificates(const ServerTls& tls) {
   const FileErrors errors = ReloadCredentials(tls, FileWatch::Reload::kNow);
   LOG_IF(INFO, errors.empty()) << "reload: certificates: done";
@@ -73,12 +90,11 @@ int Serve(const SettingsSource& source) {
   TellServiceManager("READY=1");
   PoolTrimmer trimmer;
   const RepeatingThread trimming(PoolTrimmer::kInterval, [&trimmer] { trimmer.Tick(); });
-  Reload reload(source, *std::move(settings), StepsFor(**server));
   const absl::Duration interval = std::min(WatchdogInterval(), absl::Hours(1));
   for (Wakeup why = AwaitReloadOrTermination(interval); why != Wakeup::kEnd;
        why = AwaitReloadOrTermination(interval)) {
     if (why == Wakeup::kReload) {
-      reload.Run();
+      ReloadSettings(source, *settings, **server);
       ReloadCertificates(options->tls);
     }
     if ((*server)->IsLive()) TellServiceManager("WATCHDOG=1");

@@ -145,7 +145,7 @@ void GrpcServer::CloseLocalChannel() {
   if (parts_->local != nullptr) parts_->local->BeginStop();
 }
 
-std::vector<std::string> GrpcServer::ServiceNames() const { return parts_->names; }
+const std::vector<std::string>& GrpcServer::ServiceNames() const { return parts_->names; }
 
 std::vector<CallCount> GrpcServer::CountCalls() const {
   std::vector<CallCount> counts;

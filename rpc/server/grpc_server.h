@@ -56,7 +56,7 @@ class GrpcServer {
   void StopServing();  // none, for good: who balances load goes elsewhere before Stop
 
   // Both are thread-safe.
-  std::vector<std::string> ServiceNames() const;
+  const std::vector<std::string>& ServiceNames() const;
   std::vector<CallCount> CountCalls() const;  // since the start
 
   // For calls from this process, which come from `origin`. Stop ends them, and the channel then
