@@ -7,11 +7,9 @@
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/resource_flags.h"
-#include "rpc/cli/vm/vm_delete.h"
-#include "rpc/cli/vm/vm_place.h"
 #include "rpc/cli/vm/vm_show.h"
+#include "rpc/cli/vm/vm_steps.h"
 #include "rpc/cli/vm_flags.h"
-#include "rpc/cli/vm_questions.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/wording/placement_words.h"
 

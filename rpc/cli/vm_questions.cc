@@ -1,5 +1,4 @@
-#include "rpc/cli/vm_questions.h"
-
+// blixardctl vm explain and vm count.
 #include <fmt/format.h>
 
 #include <cstdint>
@@ -14,6 +13,7 @@
 #include "rpc/cli/json.h"
 #include "rpc/cli/node/node_show.h"
 #include "rpc/cli/text_output.h"
+#include "rpc/cli/vm/vm_steps.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/wording/label_words.h"
 #include "rpc/wording/placement_words.h"

@@ -4,11 +4,9 @@
 #include <cstdlib>
 
 #include "rpc/cli/command_line.h"
-#include "rpc/daemon/check_config_command.h"
+#include "rpc/daemon/commands.h"
 #include "rpc/daemon/descriptor_limit.h"
-#include "rpc/daemon/dev_command.h"
 #include "rpc/daemon/process_log.h"
-#include "rpc/daemon/serve_command.h"
 
 int main(int argc, char** argv) {
   setenv("GRPC_VERBOSITY", "NONE", 0);  // a line for each client that fails to connect, as it likes

@@ -1,10 +1,10 @@
-#include "rpc/daemon/check_config_command.h"
-
+// blixardd check-config.
 #include <iostream>
 #include <memory>
 #include <string>
 
 #include "absl/status/status.h"
+#include "rpc/daemon/commands.h"
 #include "rpc/daemon/config_file.h"
 #include "rpc/daemon/serve_flags.h"
 

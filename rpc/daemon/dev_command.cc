@@ -1,5 +1,4 @@
-#include "rpc/daemon/dev_command.h"
-
+// blixardd dev.
 #include <glog/logging.h>
 #include <google/protobuf/util/json_util.h>
 #include <stdlib.h>
@@ -17,6 +16,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "rpc/cli/command_line.h"
+#include "rpc/daemon/commands.h"
 #include "rpc/daemon/dev_cluster.h"
 #include "rpc/daemon/process_log.h"
 #include "rpc/daemon/termination.h"

@@ -1,5 +1,4 @@
-#include "rpc/daemon/serve_command.h"
-
+// blixardd serve.
 #include <glog/logging.h>
 
 #include <algorithm>
@@ -14,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
+#include "rpc/daemon/commands.h"
 #include "rpc/daemon/embedded_service.h"
 #include "rpc/daemon/pool_trimmer.h"
 #include "rpc/daemon/process_log.h"

@@ -1,10 +1,10 @@
-#include "rpc/monitoring/detection_problems.h"
-
+// The problems that the leader's failure detector has recorded.
 #include <cstdint>
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "rpc/monitoring/problem_checks.h"
 #include "scheduler/replicated/store/node_failures.h"
 
 namespace blixard::rpc {

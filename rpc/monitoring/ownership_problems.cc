@@ -1,5 +1,4 @@
-#include "rpc/monitoring/ownership_problems.h"
-
+// The problems of a node whose host or guests the cluster cannot account for.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -8,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/types/span.h"
+#include "rpc/monitoring/problem_checks.h"
 #include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::rpc {

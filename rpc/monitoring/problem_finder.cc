@@ -11,14 +11,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "rpc/monitoring/detection_problems.h"
-#include "rpc/monitoring/ownership_problems.h"
-#include "rpc/monitoring/restore_problems.h"
-#include "rpc/monitoring/unabsorbed_losses.h"
+#include "rpc/monitoring/problem_checks.h"
 #include "scheduler/model/group_name.h"
+#include "scheduler/operations/failover.h"
 #include "scheduler/replicated/format/short_text.h"
+#include "scheduler/replicated/leader/sandbox.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/lifecycle/planning/next_step.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/node_failures.h"
 #include "scheduler/state/rule_violations.h"
 
@@ -90,6 +90,31 @@ bool IsNominated(const scheduler::LifecycleTable& table, scheduler::NodeId node)
   return std::ranges::any_of(scheduler::IdsOf(table.index().holds_by_node, node), [&](uint64_t id) {
     return table.hold(id).kind() == scheduler::stored::Hold::NOMINATION;
   });
+}
+
+// The nodes whose VMs could not all be recovered, by the plan of `cluster capacity`. Ignores VMs
+// that are stopped or may not move, since no reserve is meant for them, and nodes that have failed
+// already. Plans on a copy of the state. Returns nothing once it is cancelled.
+ProblemList FindUnabsorbedLosses(const scheduler::PlacementPlanner& planner,
+                                 absl::FunctionRef<bool()> is_cancelled) {
+  scheduler::Sandbox sandbox(planner);
+  const auto vms = sandbox.ListResidents(scheduler::Sandbox::Purpose::kFailover);
+  auto losses = scheduler::PlanFailover(sandbox.engine(), vms, "", is_cancelled);
+  ProblemList list;
+  if (!losses.ok()) return list;
+  const scheduler::LifecycleTable& table = sandbox.state().lifecycle();
+  for (scheduler::DomainLoss& loss : *losses) {
+    std::erase_if(loss.left_over, [&](const scheduler::BlockedVm& each) {
+      return each.misfit == scheduler::Misfit::kNone || table.vm(each.vm).stopped() ||
+             table.vm(each.vm).parked();
+    });
+    const scheduler::NodeId node = sandbox.state().ledger().fleet().Find(loss.domain);
+    if (loss.is_absorbed() || scheduler::IsUnavailable(table.node(node))) continue;
+    list.Add(v1::Problem::UNABSORBED_LOSS, loss.domain,
+             absl::StrCat(loss.left_over.size(), " of its ", loss.vms,
+                          " VMs would fit nowhere; see blixardctl cluster capacity"));
+  }
+  return list;
 }
 
 class ProblemScan {

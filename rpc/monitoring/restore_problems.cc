@@ -1,5 +1,4 @@
-#include "rpc/monitoring/restore_problems.h"
-
+// The differences between a held restore and the hosts, each with the command that settles it.
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -7,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "rpc/monitoring/problem_checks.h"
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/lifecycle/editor/unconfirmed.h"
 #include "scheduler/replicated/lifecycle/planning/next_step.h"

@@ -13,7 +13,7 @@
 
 #include "absl/strings/string_view.h"
 #include "rpc/server/call_context.h"
-#include "rpc/server/call_observer.h"
+#include "rpc/server/call_hooks.h"
 #include "rpc/server/call_rules.h"
 #include "rpc/server/handler.h"
 #include "rpc/server/memory_budget.h"

@@ -2,6 +2,7 @@
 #ifndef BLIXARD_RPC_SERVER_CALL_HOOKS_H_
 #define BLIXARD_RPC_SERVER_CALL_HOOKS_H_
 
+#include <google/protobuf/message.h>
 #include <grpcpp/support/status.h>
 
 #include <chrono>
@@ -10,10 +11,20 @@
 #include <memory>
 
 #include "rpc/server/call_context.h"
-#include "rpc/server/call_observer.h"
 #include "rpc/server/request_head.h"
 
 namespace blixard::rpc {
+
+// Observes the messages and the status of one call, e.g. for the audit log.
+// Called on the server thread of the call.
+class CallObserver {
+ public:
+  virtual ~CallObserver() = default;
+  virtual void OnRequest(const google::protobuf::Message& request) = 0;
+  // Not called for server-streaming methods, whose responses are bulk data.
+  virtual void OnResponse(const google::protobuf::Message& response) = 0;
+  virtual void OnEnd(const grpc::Status& status) = 0;
+};
 
 // Whose slot a connection occupies (connection_slots.h).
 enum class ConnectionClass : uint8_t { kClient, kUnidentified, kOperator, kPeer };

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "rpc/server/call_context.h"
-#include "rpc/server/call_observer.h"
+#include "rpc/server/call_hooks.h"
 #include "rpc/server/request_head.h"
 #include "rpc/service/access.h"
 #include "rpc/service/audit_log.h"

@@ -16,7 +16,6 @@
 #include "rpc/net/http2_allocator.h"
 #include "rpc/net/http2_header.h"
 #include "rpc/proto/peer.pb.h"
-#include "rpc/transport/introduction.h"
 
 namespace blixard::rpc {
 namespace {

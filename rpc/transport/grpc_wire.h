@@ -23,6 +23,11 @@
 
 namespace blixard::rpc {
 
+// Metadata by which a replica that opens a stream says who it is and where it is reached.
+inline constexpr char kClusterKey[] = "blixard-cluster";
+inline constexpr char kReplicaKey[] = "blixard-replica";
+inline constexpr char kAddressKey[] = "blixard-address";  // host:port
+
 // The responses of a stream that has more than the hello. Called inside Receive and Tick.
 class ResponseListener {
  public:

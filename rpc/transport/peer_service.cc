@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/numbers.h"
 #include "rpc/server/handler.h"
-#include "rpc/transport/introduction.h"
+#include "rpc/transport/grpc_wire.h"
 
 namespace blixard::rpc {
 

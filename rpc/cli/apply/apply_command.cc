@@ -12,12 +12,12 @@
 #include "rpc/cli/apply/apply_prediction.h"
 #include "rpc/cli/apply/change_report.h"
 #include "rpc/cli/apply/live_fetch.h"
-#include "rpc/cli/apply/manifest_errors.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/cluster/problems_command.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/confirmation.h"
 #include "rpc/cli/group_rules.h"
+#include "rpc/cli/json.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/manifest/apply_plan.h"
 #include "rpc/cli/manifest/manifest_check.h"
@@ -26,6 +26,7 @@
 #include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/vm/vm_await.h"
 #include "rpc/inventory/executor.h"
+#include "rpc/proto/output.pb.h"
 
 namespace blixard::rpc {
 namespace {
@@ -110,6 +111,27 @@ struct ApplyOutcome {
   manifest::ApplyPlan plan{};
   ApplyReport report{};
 };
+
+// Prints a line for each error to standard error, and with --output json all of them to standard
+// output. Returns kInvalidArgument with their number, or OK if there are none.
+absl::Status ReportManifestErrors(const manifest::ManifestReader& reader,
+                                  const CommandContext& context) {
+  v1::ManifestErrors all;
+  for (const manifest::ManifestError& error : reader.errors()) {
+    std::cerr << error.ToString() + "\n";
+    v1::ManifestErrors::Error& added = *all.add_errors();
+    added.set_file(error.file);
+    added.set_line(error.line);
+    added.set_field(error.field);
+    added.set_message(error.message);
+  }
+  if (all.errors().empty()) return absl::OkStatus();
+  all.set_more(reader.has_more_errors());
+  if (context.json()) std::cout << ToJson(all) << "\n";
+  return absl::InvalidArgumentError(
+      absl::StrCat("the manifest has ", all.more() ? "more than " : "", all.errors_size(),
+                   all.errors_size() == 1 ? " error" : " errors", "; nothing was changed"));
+}
 
 absl::StatusOr<ApplyOutcome> RunManifest(manifest::ManifestReader& files, const ApplyFlags& flags,
                                          const CommandContext& context) {

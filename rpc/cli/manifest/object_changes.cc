@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "rpc/cli/manifest/manifest_writer.h"
 #include "rpc/cli/manifest/objects.h"
 #include "rpc/client/omitted_traits.h"
@@ -241,6 +242,12 @@ std::vector<inventory::Request> UpdateVm(const v1::Vm& live, const v1::Vm& wante
   if (stops_keeping_disks) send_unless_empty(guest);
   if (is_pending) send_unless_empty(patch);
   return requests;
+}
+
+std::string ExplainDiskResize(const v1::Vm& live, uint32_t disk_gib) {
+  const uint32_t reported = live.status().disks().size_gib();
+  if (disk_gib >= reported) return "";
+  return absl::StrCat("disks do not shrink, so ", reported, " GiB stay booked");
 }
 
 }  // namespace blixard::rpc::manifest

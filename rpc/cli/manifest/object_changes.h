@@ -2,6 +2,7 @@
 #ifndef BLIXARD_RPC_CLI_MANIFEST_OBJECT_CHANGES_H_
 #define BLIXARD_RPC_CLI_MANIFEST_OBJECT_CHANGES_H_
 
+#include <cstdint>
 #include <set>
 #include <string>
 #include <vector>
@@ -28,6 +29,9 @@ inventory::Request CreateVm(const v1::Vm& wanted, const Vm& stated, bool is_stop
 // `keys` are those of the manifest that have changed.
 std::vector<inventory::Request> UpdateVm(const v1::Vm& live, const v1::Vm& wanted,
                                          const std::set<std::string>& keys);
+
+// The warning for a disk size below the reported one, without the VM's name. Otherwise empty.
+std::string ExplainDiskResize(const v1::Vm& live, uint32_t disk_gib);
 
 }  // namespace blixard::rpc::manifest
 

@@ -1,5 +1,4 @@
-#include "rpc/cli/vm/vm_delete.h"
-
+// blixardctl vm delete.
 #include <fmt/format.h>
 
 #include <cstdint>
@@ -10,6 +9,7 @@
 #include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/vm/vm_show.h"
+#include "rpc/cli/vm/vm_steps.h"
 #include "rpc/client/preconditions.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/wording/placement_words.h"

@@ -1,5 +1,4 @@
-#include "rpc/cli/vm/vm_place.h"
-
+// blixardctl vm create, vm adopt and vm place.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -20,6 +19,7 @@
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/vm/submit_flags.h"
+#include "rpc/cli/vm/vm_steps.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/status/valid_text.h"
 #include "rpc/wording/label_words.h"

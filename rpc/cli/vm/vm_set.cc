@@ -15,6 +15,7 @@
 #include "rpc/cli/group_rules.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/list_flag.h"
+#include "rpc/cli/manifest/object_changes.h"
 #include "rpc/cli/node/cpu_features.h"
 #include "rpc/cli/patching.h"
 #include "rpc/cli/resource_flags.h"
@@ -23,7 +24,6 @@
 #include "rpc/cli/vm/resize_advice.h"
 #include "rpc/cli/vm/vm_show.h"
 #include "rpc/cli/vm_flags.h"
-#include "rpc/client/disk_text.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/wording/label_words.h"
@@ -57,7 +57,7 @@ void WarnOfUnappliedSize(const VmFlags& flags, const CommandContext& context) {
   const v1::Vm& vm = found->vm();
   const std::string name = VmName(flags.tenant, flags.name);
   const std::string disk =
-      flags.resources.disk_gib ? ExplainDiskResize(vm, vm.resources().disk_gib()) : "";
+      flags.resources.disk_gib ? manifest::ExplainDiskResize(vm, vm.resources().disk_gib()) : "";
   if (!disk.empty()) PrintWarning(absl::StrCat("VM ", name, ": ", disk));
   if ((disk.empty() || flags.resources.vcpu || flags.resources.memory_gib) &&
       vm.status().observed() == v1::VM_STATE_RUNNING &&
