@@ -3,6 +3,7 @@
 #define BLIXARD_RPC_CLI_CHOICE_FLAG_H_
 
 #include <CLI/CLI.hpp>
+#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,9 +17,7 @@ using Choices = std::vector<std::pair<std::string, Value>>;
 template <class Value, class Set>
 CLI::Option* AddChoice(CLI::App& command, const std::string& flag, const Choices<Value>& choices,
                        Set set, const std::string& help) {
-  std::vector<std::string> names;
-  names.reserve(choices.size());
-  for (const auto& [name, value] : choices) names.push_back(name);
+  const auto names = std::ranges::to<std::vector>(std::views::keys(choices));
   const auto choose = [choices, set](const std::string& chosen) {
     for (const auto& [name, value] : choices) {
       if (name == chosen) set(value);

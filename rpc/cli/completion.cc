@@ -56,13 +56,6 @@ struct Position {
   bool has_argument = false;
 };
 
-const CLI::Option* FindFlag(const CLI::App* command, const std::string& word) {
-  for (; command != nullptr; command = command->get_parent()) {
-    if (const CLI::Option* const option = command->get_option_no_throw(word)) return option;
-  }
-  return nullptr;
-}
-
 void TakeValue(const CLI::App& app, const std::string& value, Position& position) {
   const std::string flag = std::exchange(position.awaited, nullptr)->get_name();
   if (app.get_option_no_throw(flag) != nullptr && flag != "--output" && flag != "--timeout")
@@ -76,7 +69,7 @@ Position Locate(const CLI::App& app, const WordList& words) {
       TakeValue(app, word, position);
     } else if (word.starts_with('-')) {
       const size_t equals = word.find('=');
-      const CLI::Option* const flag = FindFlag(position.command, word.substr(0, equals));
+      const CLI::Option* const flag = FindNamedFlag(position.command, word);
       if (flag == nullptr || flag->get_items_expected_max() == 0) continue;
       position.awaited = flag;
       if (equals != std::string::npos) TakeValue(app, word.substr(equals + 1), position);
@@ -204,6 +197,14 @@ const CLI::App* FindSubcommand(const CLI::App& parent, const std::string& word) 
   const auto found =
       parent.get_subcommands([&](const CLI::App* command) { return command->check_name(word); });
   return found.empty() ? nullptr : found.front();
+}
+
+const CLI::Option* FindNamedFlag(const CLI::App* command, const std::string& word) {
+  for (; command != nullptr && word.starts_with('-'); command = command->get_parent()) {
+    if (const auto* flag = command->get_option_no_throw(word.substr(0, word.find('='))))
+      return flag;
+  }
+  return nullptr;
 }
 
 }  // namespace blixard::rpc

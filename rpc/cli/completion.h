@@ -18,6 +18,9 @@ void PrintCompletions(CLI::App& app, std::vector<std::string> words);
 // By its name or an alias; null if there is none.
 const CLI::App* FindSubcommand(const CLI::App& parent, const std::string& word);
 
+// The flag of `command` or of its parents that `word` names, with or without "=VALUE".
+const CLI::Option* FindNamedFlag(const CLI::App* command, const std::string& word);
+
 }  // namespace blixard::rpc
 
 #endif  // BLIXARD_RPC_CLI_COMPLETION_H_

@@ -53,15 +53,6 @@ void CheckBooleanFlags(CLI::App& command) {
     CheckBooleanFlags(*child);
 }
 
-// The flag of `command` or of its parents that `word` names, with or without "=VALUE".
-const CLI::Option* FindNamedFlag(const CLI::App* command, const std::string& word) {
-  for (; command != nullptr && word.starts_with('-'); command = command->get_parent()) {
-    if (const auto* flag = command->get_option_no_throw(word.substr(0, word.find('='))))
-      return flag;
-  }
-  return nullptr;
-}
-
 void PrintHelp(const CLI::App& app, const std::vector<std::string>& words) {
   const CLI::App* command = &app;
   std::string parents;

@@ -10,29 +10,12 @@
 namespace blixard::rpc {
 namespace {
 
-constexpr uint32_t kPageSize = 5000;
-
 std::string DescribeSize(const scheduler::Resources& size) {
   return fmt::format("{} vCPU, {} GiB memory, {} GiB disk", size.vcpu_milli / 1000.0,
                      size.memory_mib / 1024.0, size.disk_gib);
 }
 
 }  // namespace
-
-absl::StatusOr<v1::ListNodesResponse> ListAllNodes(PlacementClient& client,
-                                                   v1::Consistency consistency) {
-  v1::ListNodesResponse all;
-  v1::ListNodesRequest request;
-  request.set_page_size(kPageSize);
-  request.set_consistency(consistency);
-  do {
-    const absl::StatusOr<v1::ListNodesResponse> page = client.ListNodes(request);
-    if (!page.ok()) return page.status();
-    all.MergeFrom(*page);
-    request.set_page_token(page->next_page_token());
-  } while (request.page_token() != 0);
-  return all;
-}
 
 traces::NodeSpec ToSpec(const v1::Node& node) {
   return {.name = node.name(),

@@ -3,17 +3,11 @@
 #define BLIXARD_RPC_CLI_KNOWN_NODES_H_
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "absl/types/span.h"
-#include "rpc/client/placement_client.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/replay/traces/trace.h"
 
 namespace blixard::rpc {
-
-// All pages in one; the rest as in the last page. Errors: those of ListNodes.
-absl::StatusOr<v1::ListNodesResponse> ListAllNodes(PlacementClient& client,
-                                                   v1::Consistency consistency);
 
 traces::NodeSpec ToSpec(const v1::Node& node);
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/known_nodes.h"
@@ -106,8 +107,9 @@ absl::Status Replay(const ReplayFlags& flags, CommandContext& context) {
   absl::StatusOr<std::unique_ptr<PlacementClient>> client = context.Connect();
   if (!client.ok()) return client.status();
 
-  const absl::StatusOr<v1::ListNodesResponse> known =
-      ListAllNodes(**client, v1::CONSISTENCY_LINEARIZABLE);
+  v1::ListNodesRequest list_nodes;
+  list_nodes.set_page_size(kListPageSize);
+  const absl::StatusOr<v1::ListNodesResponse> known = AskForAll(**client, list_nodes);
   if (!known.ok()) return known.status();
   if (absl::Status same = CheckSizes(trace->nodes, *known); !same.ok()) return same;
   std::cerr << fmt::format("registering {} nodes\n", trace->nodes.size());

@@ -19,6 +19,7 @@
 #include "rpc/client/level_error.h"
 #include "rpc/client/preconditions.h"
 #include "rpc/client/vm_name.h"
+#include "rpc/inventory/plan/usage.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/wording/object_text.h"
 
@@ -31,8 +32,6 @@ struct TargetObject {
   v1::Precondition seen{};  // empty if it was not read
   bool is_pending = false;
 };
-
-std::string ShownTenant(const std::string& tenant) { return tenant.empty() ? "default" : tenant; }
 
 void WarnOfOtherTenants(const std::map<std::string, size_t>& matches) {
   constexpr size_t kShownTenants = 10;
@@ -205,10 +204,10 @@ class TargetRunner {
     std::vector<TargetObject> vms;
     std::map<std::string, size_t> others;
     for (const v1::Vm& vm : all->vms()) {
-      if (ShownTenant(vm.tenant()) == ShownTenant(tenant())) {
+      if (inventory::TenantOrDefault(vm.tenant()) == inventory::TenantOrDefault(tenant())) {
         vms.push_back({.tenant = tenant(), .name = vm.name(), .seen = PreconditionOf(vm)});
       } else {
-        ++others[ShownTenant(vm.tenant())];
+        ++others[inventory::TenantOrDefault(vm.tenant())];
       }
     }
     if (!others.empty()) WarnOfOtherTenants(others);
@@ -218,7 +217,8 @@ class TargetRunner {
   absl::StatusOr<std::vector<TargetObject>> Select() const {
     auto objects = targets_.kind == ObjectKind::kNode ? SelectNodes() : SelectVms();
     if (!objects.ok() || !objects->empty()) return objects;
-    const std::string scope = has_tenants() ? " of tenant " + ShownTenant(tenant()) : "";
+    const std::string scope =
+        has_tenants() ? " of tenant " + inventory::TenantOrDefault(tenant()) : "";
     return absl::NotFoundError(
         absl::StrCat("no ", noun(), scope, " matches ", absl::StrJoin(selectors_, ",")));
   }

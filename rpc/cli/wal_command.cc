@@ -175,6 +175,15 @@ absl::Status Recover(const RecoveryFlags& flags, CommandContext& context) {
   return absl::OkStatus();
 }
 
+// Runs `work` when the command is chosen, and reports its error.
+template <class Work>
+void Run(CLI::App* command, CommandContext& context, const Work& work) {
+  command->callback([&context, work] {
+    const absl::Status done = work();
+    if (!done.ok()) context.Fail(done, kReplicaRuns);
+  });
+}
+
 void AddRecovery(CLI::App* wal, CommandContext& context) {
   auto flags = std::make_shared<RecoveryFlags>();
   CLI::App* const recover = wal->add_subcommand(
@@ -209,24 +218,12 @@ void AddRecovery(CLI::App* wal, CommandContext& context) {
       "  blixardctl wal recover-membership data/1/wal --snapshots data/1/snapshots \\\n"
       "    --voters 1 --i-accept-data-loss\n\n"
       "Exit codes: 0 success; 1 rejected (damaged log); 2 usage error; 3 the replica is running.");
-  recover->callback([flags, &context] {
-    const absl::Status done = Recover(*flags, context);
-    if (!done.ok()) context.Fail(done, kReplicaRuns);
-  });
+  Run(recover, context, [flags, &context] { return Recover(*flags, context); });
 }
 
 void AddDirectory(CLI::App* command, WalFlags& flags) {
   command->add_option("DIR", flags.directory, "WAL directory: wal/ in a replica's data directory")
       ->required();
-}
-
-// Runs `work` when the command is chosen, and reports its error.
-template <class Work>
-void Run(CLI::App* command, CommandContext& context, const Work& work) {
-  command->callback([&context, work] {
-    const absl::Status done = work();
-    if (!done.ok()) context.Fail(done, kReplicaRuns);
-  });
 }
 
 }  // namespace

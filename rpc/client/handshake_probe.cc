@@ -1,6 +1,5 @@
 #include "rpc/client/handshake_probe.h"
 
-#include <netdb.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <poll.h>
@@ -13,6 +12,7 @@
 #include <cstdlib>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "rpc/client/steady_timer.h"
 #include "rpc/net/host_port.h"
+#include "rpc/net/socket_address.h"
 #include "rpc/net/trust_store.h"
 #include "rpc/net/x509.h"
 
@@ -36,15 +37,10 @@ constexpr std::array<char, 34> kHttp2Preface = {
 class ProbeSocket {
  public:
   ProbeSocket(const HostPort& server, const std::atomic<bool>& stop) : stop_(stop) {
-    addrinfo hints = {};
-    hints.ai_socktype = SOCK_STREAM;
-    addrinfo* found = nullptr;
-    if (getaddrinfo(server.host.c_str(), absl::StrCat(server.port).c_str(), &hints, &found) != 0) {
-      return;
-    }
+    const absl::StatusOr<std::vector<SocketAddress>> found = FindAddresses(ToString(server), 0);
+    if (!found.ok()) return;
     deadline_ = After(kProbeTimeout);
-    for (const addrinfo* one = found; one != nullptr && fd_ < 0; one = one->ai_next) Connect(*one);
-    freeaddrinfo(found);
+    for (auto one = found->begin(); one != found->end() && fd_ < 0; ++one) Connect(*one);
   }
   ProbeSocket(const ProbeSocket&) = delete;
   ProbeSocket& operator=(const ProbeSocket&) = delete;
@@ -68,13 +64,13 @@ class ProbeSocket {
   }
 
  private:
-  void Connect(const addrinfo& address) {
-    fd_ = socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  void Connect(const SocketAddress& address) {
+    fd_ = socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd_ < 0) return;
     int error = 0;
     socklen_t size = sizeof(error);
     const bool is_connected =
-        (connect(fd_, address.ai_addr, address.ai_addrlen) == 0 || errno == EINPROGRESS) &&
+        (connect(fd_, address.get(), address.length) == 0 || errno == EINPROGRESS) &&
         Await(POLLOUT) && getsockopt(fd_, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error == 0;
     if (!is_connected) Close();
   }

@@ -48,15 +48,20 @@ struct ReplicaClient::Stubs {
   }
 
   // Asks for page after page until one names no next.
-  template <class Request, class Response, class Call, class Visit>
-  absl::Status Walk(absl::Duration timeout, Call call, Visit visit) {
+  template <class Request, class Response, class Visit>
+  absl::Status Walk(absl::Duration timeout,
+                    grpc::Status (v1::Placement::Stub::*list)(grpc::ClientContext*, const Request&,
+                                                              Response*),
+                    Visit visit) {
     Request request;
     request.set_page_size(kPageSize);
     request.set_consistency(v1::CONSISTENCY_STALE);
     do {
       const absl::StatusOr<Response> page = Ask<Response>(
-          timeout, [&](const ReplicaStubs::Stubs& stubs, grpc::ClientContext* context,
-                       Response* response) { return call(stubs, context, request, response); });
+          timeout,
+          [&](const ReplicaStubs::Stubs& stubs, grpc::ClientContext* context, Response* response) {
+            return (*stubs.placement.*list)(context, request, response);
+          });
       if (!page.ok()) return page.status();
       visit(*page);
       request.set_page_token(page->next_page_token());
@@ -102,27 +107,17 @@ absl::StatusOr<v1::ListMembersResponse> ReplicaClient::ListMembers() {
 }
 
 absl::Status ReplicaClient::ListVms(const std::function<void(const v1::Vm&)>& visit) {
-  return stubs_->Walk<v1::ListVmsRequest, v1::ListVmsResponse>(
-      timeout_,
-      [&](const ReplicaStubs::Stubs& stubs, grpc::ClientContext* context,
-          const v1::ListVmsRequest& request, v1::ListVmsResponse* response) {
-        return stubs.placement->ListVms(context, request, response);
-      },
-      [&](const v1::ListVmsResponse& page) {
-        for (const v1::Vm& vm : page.vms()) visit(vm);
-      });
+  return stubs_->Walk(timeout_, &v1::Placement::Stub::ListVms,
+                      [&](const v1::ListVmsResponse& page) {
+                        for (const v1::Vm& vm : page.vms()) visit(vm);
+                      });
 }
 
 absl::Status ReplicaClient::ListNodes(const std::function<void(const v1::Node&)>& visit) {
-  return stubs_->Walk<v1::ListNodesRequest, v1::ListNodesResponse>(
-      timeout_,
-      [&](const ReplicaStubs::Stubs& stubs, grpc::ClientContext* context,
-          const v1::ListNodesRequest& request, v1::ListNodesResponse* response) {
-        return stubs.placement->ListNodes(context, request, response);
-      },
-      [&](const v1::ListNodesResponse& page) {
-        for (const v1::Node& node : page.nodes()) visit(node);
-      });
+  return stubs_->Walk(timeout_, &v1::Placement::Stub::ListNodes,
+                      [&](const v1::ListNodesResponse& page) {
+                        for (const v1::Node& node : page.nodes()) visit(node);
+                      });
 }
 
 }  // namespace blixard::rpc

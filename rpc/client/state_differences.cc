@@ -19,18 +19,15 @@ struct Side {
   std::vector<uint64_t> replicas{};
 };
 
-bool Has(const google::protobuf::RepeatedField<uint64_t>& ids, uint64_t id) {
-  return std::find(ids.begin(), ids.end(), id) != ids.end();
-}
-
 bool IsMember(const v1::MemberIds& members, uint64_t id) {
-  return Has(members.voters(), id) || Has(members.outgoing_voters(), id) ||
-         Has(members.learners(), id);
+  return std::ranges::contains(members.voters(), id) ||
+         std::ranges::contains(members.outgoing_voters(), id) ||
+         std::ranges::contains(members.learners(), id);
 }
 
 bool IsMajority(const google::protobuf::RepeatedField<uint64_t>& voters, const Side& side) {
   const auto agree = std::count_if(side.replicas.begin(), side.replicas.end(),
-                                   [&](uint64_t id) { return Has(voters, id); });
+                                   [&](uint64_t id) { return std::ranges::contains(voters, id); });
   return 2 * agree > voters.size();
 }
 

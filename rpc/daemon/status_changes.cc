@@ -17,12 +17,6 @@ std::string Name(raft::ReplicaId id, const std::string& address) {
   return address.empty() ? name : absl::StrCat(name, " at ", address);
 }
 
-const raft::PeerStatus* FindPeer(const raft::NodeStatus& node, raft::ReplicaId id) {
-  const auto found = std::find_if(node.peers.begin(), node.peers.end(),
-                                  [id](const raft::PeerStatus& peer) { return peer.id == id; });
-  return found == node.peers.end() ? nullptr : &*found;
-}
-
 std::string TermAndIndex(const raft::NodeStatus& node) {
   return absl::StrCat(" (term ", node.term.value, ", commit index ", node.commit_index.value, ")");
 }
@@ -56,8 +50,8 @@ std::vector<StatusChange> FindStatusChanges(
   // next look.
   const bool led = was.role == raft::Role::kLeader && was.term == is.term;
   for (const raft::PeerStatus& peer : is.peers) {
-    const raft::PeerStatus* const last = led ? FindPeer(was, peer.id) : nullptr;
-    if (last == nullptr) continue;
+    const auto last = std::ranges::find(was.peers, peer.id, &raft::PeerStatus::id);
+    if (!led || last == was.peers.end()) continue;
     const std::string name = Name(peer.id, address_of(peer.id));
     if (last->recent_active && !peer.recent_active) {
       changes.push_back({true, absl::StrCat(name, " is unreachable")});

@@ -60,10 +60,7 @@ absl::Status Accept(const X509_STORE_CTX*) { return absl::OkStatus(); }
 // X509_NAME_hash_ex uses the canonical form of the name, but has only 32 bits. That is enough to
 // tell a few CAs apart, and a collision could only revoke too much.
 std::string RevocationKey(const X509_NAME* issuer, const ASN1_INTEGER* serial) {
-  return absl::StrCat(
-      X509_NAME_hash_ex(issuer, nullptr, nullptr, nullptr), ":",
-      absl::string_view(reinterpret_cast<const char*>(ASN1_STRING_get0_data(serial)),
-                        static_cast<size_t>(ASN1_STRING_length(serial))));
+  return absl::StrCat(X509_NAME_hash_ex(issuer, nullptr, nullptr, nullptr), ":", BytesOf(serial));
 }
 
 using CrlNumber = OpenSslPtr<ASN1_INTEGER, ASN1_INTEGER_free>;

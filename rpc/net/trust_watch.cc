@@ -14,11 +14,9 @@ namespace {
 
 // The name and the public key, so that a CA stays the same when its certificate is renewed.
 std::string CaKeyOf(const X509* certificate) {
-  const ASN1_BIT_STRING* const key = X509_get0_pubkey_bitstr(certificate);
   return absl::StrCat(
       X509_NAME_hash_ex(X509_get_subject_name(certificate), nullptr, nullptr, nullptr), ":",
-      absl::string_view(reinterpret_cast<const char*>(ASN1_STRING_get0_data(key)),
-                        static_cast<size_t>(ASN1_STRING_length(key))));
+      BytesOf(X509_get0_pubkey_bitstr(certificate)));
 }
 
 absl::StatusOr<CaBundle> LoadCaBundle(const std::string& path) {

@@ -66,16 +66,12 @@ std::string CommonNameOf(const X509* certificate) {
   X509_NAME* const subject = X509_get_subject_name(certificate);
   const int place = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
   if (place < 0) return "";
-  const ASN1_STRING* const name = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, place));
-  return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(name)),
-          static_cast<size_t>(ASN1_STRING_length(name))};
+  return std::string(BytesOf(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, place))));
 }
 
 std::string CallerNameOf(const X509* certificate) {
   if (std::string name = CommonNameOf(certificate); !name.empty()) return name;
-  const ASN1_INTEGER* const serial = X509_get0_serialNumber(certificate);
-  const absl::string_view bytes(reinterpret_cast<const char*>(ASN1_STRING_get0_data(serial)),
-                                static_cast<size_t>(ASN1_STRING_length(serial)));
+  const absl::string_view bytes = BytesOf(X509_get0_serialNumber(certificate));
   return kSerialNamePrefix + absl::AsciiStrToUpper(absl::BytesToHexString(bytes));
 }
 
@@ -88,9 +84,7 @@ std::vector<std::string> UrisOf(const X509* certificate) {
   for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
     const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
     if (name->type != GEN_URI) continue;
-    const ASN1_IA5STRING* const uri = name->d.uniformResourceIdentifier;
-    uris.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(uri)),
-                      static_cast<size_t>(ASN1_STRING_length(uri)));
+    uris.emplace_back(BytesOf(name->d.uniformResourceIdentifier));
   }
   return uris;
 }
@@ -111,6 +105,11 @@ bool HasIssued(const X509* issuer, X509* certificate) {
       X509_verify(certificate, X509_get0_pubkey(issuer)) == 1;
   ERR_pop_to_mark();
   return has_issued;
+}
+
+absl::string_view BytesOf(const ASN1_STRING* text) {
+  return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
+          static_cast<size_t>(ASN1_STRING_length(text))};
 }
 
 }  // namespace blixard::rpc

@@ -44,6 +44,9 @@ absl::Time WarningTime(const X509* certificate);
 // Checks the name and the signature, but not the validity period.
 bool HasIssued(const X509* issuer, X509* certificate);
 
+// Valid as long as `text` is.
+absl::string_view BytesOf(const ASN1_STRING* text);
+
 }  // namespace blixard::rpc
 
 #endif  // BLIXARD_RPC_NET_X509_H_

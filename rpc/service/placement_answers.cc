@@ -69,11 +69,6 @@ absl::Status CheckExpressions(const std::vector<scheduler::LabelExpression>& exp
   return status;
 }
 
-absl::Status CheckIfNamed(absl::string_view field, absl::string_view name) {
-  if (name.empty()) return absl::OkStatus();
-  return scheduler::ValidateName({.field = field, .value = name});
-}
-
 template <class Request>
 absl::Status CheckPage(const Request& request) {
   if (request.page_size() > kMaxPageSize) {
@@ -110,6 +105,11 @@ void AddStatuses(const scheduler::PlacementStateMachine& machine, auto& page) {
 }
 
 }  // namespace
+
+absl::Status CheckIfNamed(absl::string_view field, absl::string_view name) {
+  if (name.empty()) return absl::OkStatus();
+  return scheduler::ValidateName({.field = field, .value = name});
+}
 
 absl::Status CheckConsistency(v1::Consistency consistency) {
   if (v1::Consistency_IsValid(consistency)) return absl::OkStatus();

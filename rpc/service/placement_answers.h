@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "rpc/client/placement_methods.h"
 #include "rpc/proto/placement.pb.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
@@ -24,6 +25,7 @@ BLIXARD_STATE_READS(BLIXARD_DECLARE_READ)
 #undef BLIXARD_DECLARE_READ
 
 absl::Status CheckConsistency(v1::Consistency consistency);
+absl::Status CheckIfNamed(absl::string_view field, absl::string_view name);
 
 template <class Request>
 uint32_t ToPageSize(const Request& request) {

@@ -47,11 +47,6 @@ absl::Status WantAtMost(absl::string_view field, uint64_t most, uint64_t got) {
   return absl::InvalidArgumentError(absl::StrCat(field, ": want at most ", most, ", got ", got));
 }
 
-absl::Status CheckTenant(const std::string& tenant) {
-  if (tenant.empty()) return absl::OkStatus();
-  return scheduler::ValidateName({.field = "tenant", .value = tenant});
-}
-
 absl::Status CheckNeeds(const v1::NewVm& vm) {
   absl::Status status = scheduler::ValidateNeeds(ToNeeds(vm.resources(), vm.needs()));
   status.Update(scheduler::ValidateLabels("labels", ToLabels(vm.labels())));
@@ -198,7 +193,7 @@ absl::Status ChangeNodes(const v1::TryVmsRequest& request, scheduler::PlannedSta
 }  // namespace
 
 absl::Status CheckRead(const v1::ExplainVmRequest& request) {
-  absl::Status status = CheckTenant(request.tenant());
+  absl::Status status = CheckIfNamed("tenant", request.tenant());
   const v1::NewVm& vm = request.vm();
   if (!vm.has_resources() || !vm.name().empty()) {
     status.Update(scheduler::ValidateName({.field = "vm.name", .value = vm.name()}));
@@ -213,7 +208,7 @@ absl::Status CheckRead(const v1::ExplainVmRequest& request) {
 absl::Status CheckRead(const v1::TryVmsRequest& request) {
   std::string body;
   scheduler::Request converted;
-  absl::Status status = CheckTenant(request.batch().tenant());
+  absl::Status status = CheckIfNamed("tenant", request.batch().tenant());
   status.Update(Convert(request.batch(), body, converted));
   status.Update(
       WantAtMost("with_nodes", kMaxNewNodes, static_cast<uint64_t>(request.with_nodes().size())));
@@ -226,7 +221,7 @@ absl::Status CheckRead(const v1::TryVmsRequest& request) {
 }
 
 absl::Status CheckRead(const v1::CountVmsRequest& request) {
-  absl::Status status = CheckTenant(request.tenant());
+  absl::Status status = CheckIfNamed("tenant", request.tenant());
   status.Update(CheckNeeds(request.vm()));
   status.Update(WantAtMost("at_most", kMaxCounted, request.at_most()));
   if (request.has_on_nodes_like()) {

@@ -58,10 +58,8 @@ ServiceMethods PlacementService::Methods() {
 #define BLIXARD_ADD_READ(name) \
   methods.Add(#name, *this, &Self::Read<v1::name##Request, v1::name##Response>, PoolOf(#name));
   BLIXARD_STATE_READS(BLIXARD_ADD_READ)
+  BLIXARD_WHAT_IF_QUERIES(BLIXARD_ADD_READ)
 #undef BLIXARD_ADD_READ
-  methods.Add("ExplainVm", *this, &Self::Read<v1::ExplainVmRequest, v1::ExplainVmResponse>);
-  methods.Add("TryVms", *this, &Self::Read<v1::TryVmsRequest, v1::TryVmsResponse>);
-  methods.Add("CountVms", *this, &Self::Read<v1::CountVmsRequest, v1::CountVmsResponse>);
   methods.Add("PlaceVms", *this, &Self::PlaceVms);
   methods.Add("Watch", *this, &Self::Watch);
   return methods;

@@ -16,10 +16,6 @@ namespace {
 
 using Troubles = std::vector<std::string>;
 
-bool Has(const google::protobuf::RepeatedField<double>& ids, double id) {
-  return std::find(ids.begin(), ids.end(), id) != ids.end();
-}
-
 void AddOwnTroubles(const v1::ClusterMember& member, Troubles& troubles) {
   const auto add = [&](const std::string& what) {
     troubles.push_back(fmt::format("replica {}: {}", member.replica_id(), what));
@@ -53,7 +49,9 @@ void AddStranger(const v1::ClusterMember& member, const v1::ClusterMember& leade
     return;
   }
   const double id = member.replica_id();
-  if (Has(leader.voters(), id) || Has(leader.outgoing_voters(), id) || Has(leader.learners(), id)) {
+  if (std::ranges::contains(leader.voters(), id) ||
+      std::ranges::contains(leader.outgoing_voters(), id) ||
+      std::ranges::contains(leader.learners(), id)) {
     return;
   }
   troubles.push_back(
@@ -212,7 +210,7 @@ void AddFollowers(const v1::ClusterMember& leader, const v1::ClusterStatus& stat
           "replica {}: cannot catch up, because the snapshot transfer from leader {} failed: {}",
           id, leader.replica_id(), error));
     } else if (!follower.lost_data()) {
-      if (!Has(leader.voters(), id) || IsStalledOrFailed(id, replicas)) continue;
+      if (!std::ranges::contains(leader.voters(), id) || IsStalledOrFailed(id, replicas)) continue;
       if (progress.lagging()) {
         health.add_troubles(
             fmt::format("replica {}: does not acknowledge the entries of leader {} in time; check "

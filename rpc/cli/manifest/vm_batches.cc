@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <map>
+#include <ranges>
 #include <tuple>
 #include <utility>
 #include <variant>
@@ -42,9 +43,7 @@ std::vector<uint32_t> CountFeasibleNodes(
               static_cast<int>(std::bit_width(query.vm().resources().disk_gib()))}]
         .push_back(i);
   }
-  std::vector<VmBatch> shapes;
-  shapes.reserve(by_shape.size());
-  for (auto& [shape, vms] : by_shape) shapes.push_back(std::move(vms));
+  auto shapes = std::ranges::to<std::vector>(std::views::values(by_shape));
   std::ranges::stable_sort(shapes,
                            [](const VmBatch& a, const VmBatch& b) { return a.size() > b.size(); });
   shapes.resize(std::min(shapes.size(), kMaxCountedShapes));

@@ -72,11 +72,6 @@ absl::Status DeletePool(const PoolFlags& flags, const CommandContext& context) {
   return RunWrite(context, flags.run, request, fmt::format("pool {} deleted", flags.name));
 }
 
-absl::StatusOr<v1::ListPoolsResponse> FindPools(const PoolFlags& flags,
-                                                const CommandContext& context) {
-  return ListAllPools(context, flags.name, flags.reads.consistency());
-}
-
 TextTable TabulatePools(const v1::ListPoolsResponse& all) {
   TextTable table({"name", ">used", ">allocatable", ">claims", ">nodes", "selector"});
   for (const v1::Pool& pool : all.pools()) {
@@ -88,7 +83,8 @@ TextTable TabulatePools(const v1::ListPoolsResponse& all) {
 }
 
 absl::Status ListPools(const PoolFlags& flags, const CommandContext& context) {
-  return PrintListing(context, FindPools(flags, context), TabulatePools);
+  return PrintListing(context, ListAllPools(context, flags.name, flags.reads.consistency()),
+                      TabulatePools);
 }
 
 // The selected VMs on the pool's nodes that have a disk which is neither local nor on a pool.
@@ -100,7 +96,7 @@ absl::StatusOr<std::vector<v1::Vm>> FindJoiningVms(const PoolFlags& flags,
   if (const absl::Status valid = AddExpressions(flags.vm_selectors, list_vms.mutable_labels());
       !valid.ok())
     return OfFlag("--label", valid);
-  const auto pools = FindPools(flags, context);
+  const auto pools = ListAllPools(context, flags.name, flags.reads.consistency());
   if (!pools.ok()) return pools.status();
   v1::ListNodesRequest list_nodes;
   list_nodes.set_page_size(kListPageSize);

@@ -16,6 +16,7 @@
 #include "rpc/cli/cluster/problems_command.h"
 #include "rpc/cli/group_rules.h"
 #include "rpc/cli/list_flag.h"
+#include "rpc/cli/node/node_show.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/vm/submit_flags.h"
@@ -73,9 +74,7 @@ absl::Status CompleteAdoption(const CommandContext& context, VmFlags& flags) {
   if (id == 0 || size.vcpu || size.memory_gib)
     return absl::InvalidArgumentError(size.vcpu ? "--memory-gib is required"
                                                 : "--vcpu is required");
-  v1::GetNodeRequest request;
-  request.set_name(flags.node);
-  const auto found = context.Ask(request);
+  const auto found = FindNode(context, flags.node);
   if (!found.ok()) return found.status();
   const auto& guests = found->node().status().unknown_guests();
   const auto guest = std::ranges::find(guests, id, &v1::UnknownGuest::vm_id);
@@ -146,9 +145,7 @@ void PrintResults(const v1::PlaceVmsRequest& batch, const Repeated<Result>& resu
 
 template <class Result>
 int CountPlaced(const Repeated<Result>& results) {
-  int placed = 0;
-  for (const Result& result : results) placed += result.outcome() == v1::VM_OUTCOME_PLACED ? 1 : 0;
-  return placed;
+  return static_cast<int>(std::ranges::count(results, v1::VM_OUTCOME_PLACED, &Result::outcome));
 }
 
 // "1 of 3 VMs", and why the others were not placed.
