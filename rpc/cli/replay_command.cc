@@ -57,9 +57,7 @@ absl::StatusOr<Trace> ReadVms(const ReplayFlags& flags) {
     return absl::InvalidArgumentError(
         "--trace requires --format: azure-packing, openb or huawei-topology");
   }
-  const absl::StatusOr<traces::TraceFormat> format = traces::ParseTraceFormat(flags.format);
-  if (!format.ok()) return format.status();
-  return traces::ReadTrace(*format, flags.trace_file);
+  return traces::ReadTrace(flags.format, flags.trace_file);
 }
 
 absl::StatusOr<std::vector<NodeSpec>> ReadNodes(const ReplayFlags& flags, Trace& trace) {

@@ -5,14 +5,17 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "rpc/replay/traces/trace.h"
 
 namespace blixard::rpc::traces {
 
 // Reads the VMs of `path`; the nodes stay empty (uniform_nodes.h and node_file.h make them).
-// Errors: kNotFound with the path when there is no such file; kInvalidArgument
-// "FILE:LINE: field: want ..., got ..." for the first line that is wrong.
-absl::StatusOr<Trace> ReadTrace(TraceFormat format, const std::string& path);
+// `format` is "azure-packing", "openb" or "huawei-topology"; the header of each has its columns and
+// units. Errors: kInvalidArgument with the valid names for another format; kNotFound with the path
+// when there is no such file; kInvalidArgument "FILE:LINE: field: want ..., got ..." for the first
+// line that is wrong.
+absl::StatusOr<Trace> ReadTrace(absl::string_view format, const std::string& path);
 
 }  // namespace blixard::rpc::traces
 

@@ -8,8 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
 #include "scheduler/model/resources.h"
 
 namespace blixard::rpc::traces {
@@ -35,19 +33,6 @@ struct Trace {
   std::vector<NodeSpec> nodes;  // empty when the source lists requests only
   std::vector<VmArrival> vms;   // in the order of the source
 };
-
-// The public sources that can be read; each has a header of its own with columns and units.
-enum class TraceFormat {
-  kAzurePacking,    // azure_packing.h
-  kOpenb,           // openb.h
-  kHuaweiTopology,  // huawei_topology.h
-};
-
-// The name a person types: "azure-packing", "openb", "huawei-topology".
-absl::string_view TraceFormatName(TraceFormat format);
-
-// The reverse. Errors: kInvalidArgument lists the names there are.
-absl::StatusOr<TraceFormat> ParseTraceFormat(absl::string_view name);
 
 }  // namespace blixard::rpc::traces
 
