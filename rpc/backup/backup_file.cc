@@ -7,18 +7,13 @@
 #include "memory_optimization/byte_reader.h"
 #include "memory_optimization/byte_writer.h"
 #include "raft/core/checksum.h"
+#include "raft/storage/directory_path.h"
 
 namespace blixard::rpc {
 namespace {
 
 constexpr absl::string_view kMagic = "BXBACK1\n";
 constexpr uint64_t kTrailerBytes = 8 + 4;
-
-std::string FolderOf(const std::string& path) {
-  const size_t slash = path.rfind('/');
-  if (slash == std::string::npos) return ".";
-  return slash == 0 ? "/" : path.substr(0, slash);
-}
 
 absl::Status Damaged(const std::string& path, absl::string_view what) {
   return absl::DataLossError(absl::StrCat(path, " is not a valid backup: ", what));
@@ -59,7 +54,7 @@ absl::Status BackupWriter::Commit() {
   if (status.ok()) status = files_.Rename({.from = unfinished(), .to = path_});
   if (!status.ok()) return status;
   is_committed_ = true;
-  return files_.SyncDirectory(FolderOf(path_));
+  return files_.SyncDirectory(raft::ParentOf(path_));
 }
 
 absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::Open(raft::FileSystem& files,

@@ -100,6 +100,15 @@ void AddVmLoad(const ClusterState& state, const scheduler::LoadStore& loads,
   ToMessage(vm.placement.resources, added.mutable_booked());
 }
 
+v1::MeasuredLoad DescribeLoad(const scheduler::LoadSum& sum) {
+  v1::MeasuredLoad load;
+  const bool is_idle = sum.measured_vms + sum.unmeasured_vms == 0;
+  if (is_idle || sum.measured_vms > 0) load.set_cpu_milli(sum.cpu_milli);
+  if (is_idle || sum.vms_with_memory > 0) load.set_memory_mib(sum.memory_mib);
+  load.set_unmeasured_vms(sum.unmeasured_vms);
+  return load;
+}
+
 }  // namespace
 
 absl::Status RecordLoad(const scheduler::PlacementStateMachine& machine,
@@ -142,15 +151,6 @@ absl::Status RecordLoad(const scheduler::PlacementStateMachine& machine,
   for (const v1::LoadSamples& samples : request.vms()) vms.emplace_back(own[samples.vm_id()]);
   RecordSamples(*clock, request, vms, scheduler::HashName(request.node()), loads, response);
   return absl::OkStatus();
-}
-
-v1::MeasuredLoad DescribeLoad(const scheduler::LoadSum& sum) {
-  v1::MeasuredLoad load;
-  const bool is_idle = sum.measured_vms + sum.unmeasured_vms == 0;
-  if (is_idle || sum.measured_vms > 0) load.set_cpu_milli(sum.cpu_milli);
-  if (is_idle || sum.vms_with_memory > 0) load.set_memory_mib(sum.memory_mib);
-  load.set_unmeasured_vms(sum.unmeasured_vms);
-  return load;
 }
 
 v1::NodeLoad DescribeNodeLoad(const ClusterState& state, const scheduler::LoadStore& loads,

@@ -28,7 +28,6 @@ absl::Status RecordLoad(const scheduler::PlacementStateMachine& machine,
 BLIXARD_LOAD_READS(BLIXARD_DECLARE_READ)
 #undef BLIXARD_DECLARE_READ
 
-v1::MeasuredLoad DescribeLoad(const scheduler::LoadSum& sum);
 v1::NodeLoad DescribeNodeLoad(const scheduler::ClusterState& state,
                               const scheduler::LoadStore& loads, scheduler::NodeId node);
 // Fills in the samples, and leaves the VM's names and size to the caller.

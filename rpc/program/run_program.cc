@@ -78,9 +78,7 @@ absl::StatusOr<pid_t> Spawn(std::vector<std::string> words, std::vector<std::str
       posix_spawn_file_actions_addopen(&files, stream, "/dev/null", O_RDWR, 0);
     }
   }
-#if __GLIBC_PREREQ(2, 34)
   posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-#endif
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
   sigset_t signals;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "rpc/service/specs.h"
 
 namespace blixard::rpc {
 namespace {
@@ -15,12 +16,6 @@ using traces::EventKind;
 using traces::Trace;
 
 constexpr auto kProgressInterval = std::chrono::milliseconds(100);
-
-void FillIn(const scheduler::Resources& resources, v1::Resources* message) {
-  message->set_vcpu_milli(resources.vcpu_milli);
-  message->set_memory_mib(resources.memory_mib);
-  message->set_disk_gib(resources.disk_gib);
-}
 
 bool FitsEmptyNode(const scheduler::Resources& vm, const Trace& trace) {
   return std::any_of(trace.nodes.begin(), trace.nodes.end(), [&vm](const auto& node) {
@@ -96,7 +91,7 @@ class Run {
     lock.unlock();
     v1::CreateVmRequest request;
     request.set_name(trace_.vms[vm].name);
-    FillIn(trace_.vms[vm].resources, request.mutable_resources());
+    ToMessage(trace_.vms[vm].resources, request.mutable_resources());
     client_.CreateVm(std::move(request), [this, vm, sent = Clock::now()](
                                              const absl::StatusOr<v1::CreateVmResponse>& answer) {
       OnCreated(vm, sent, answer);
@@ -223,7 +218,7 @@ absl::Status RegisterNodes(PlacementClient& client, absl::Span<const traces::Nod
     room.acquire();
     v1::RegisterNodeRequest request;
     request.set_name(node.name);
-    FillIn(node.capacity, request.mutable_capacity());
+    ToMessage(node.capacity, request.mutable_capacity());
     client.RegisterNode(
         std::move(request),
         [&, name = node.name](const absl::StatusOr<v1::RegisterNodeResponse>& answer) {

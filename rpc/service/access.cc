@@ -31,31 +31,6 @@ struct Method {
 #define BLIXARD_WRITE(name, tenants) \
   Method{"/blixard.v1.Operations/" #name, Role::kOperator, tenants},
 #define BLIXARD_READ(name, tenants) Method{"/blixard.v1.Operations/" #name, Role::kViewer, tenants},
-constexpr std::array kOperationMethods = {
-    Method{.path = "/blixard.v1.Nodes/Heartbeat",
-           .least = Role::kOperator,
-           .is_for_nodes = true,
-           .is_audited = false},
-    Method{.path = "/blixard.v1.Nodes/ListAssignments",
-           .least = Role::kOperator,
-           .is_for_nodes = true,
-           .is_audited = false},
-    Method{
-        .path = "/blixard.v1.Nodes/RegisterHost", .least = Role::kOperator, .is_for_nodes = true},
-    Method{.path = "/blixard.v1.Nodes/GetUserData", .least = Role::kOperator, .is_for_nodes = true},
-    Method{.path = "/blixard.v1.Nodes/JoinNode", .least = Role::kOperator, .is_for_nodes = true},
-    Method{
-        .path = "/blixard.v1.Nodes/ReportGuests", .least = Role::kOperator, .is_for_nodes = true},
-    Method{.path = "/blixard.v1.Nodes/ReportGuestLoad",
-           .least = Role::kOperator,
-           .is_for_nodes = true,
-           .is_audited = false},
-    Method{
-        .path = "/blixard.v1.Operations/ReportLoad", .least = Role::kOperator, .is_audited = false},
-    BLIXARD_OPERATION_WRITES(BLIXARD_WRITE) BLIXARD_LOAD_READS(BLIXARD_READ)
-        BLIXARD_OPERATION_READS(BLIXARD_READ) BLIXARD_OPERATION_PLANS(BLIXARD_READ)};
-#undef BLIXARD_WRITE
-#undef BLIXARD_READ
 
 constexpr std::array kMethods = {
     Method{"/grpc.health.v1.Health/Check", Role::kNone},
@@ -92,19 +67,39 @@ constexpr std::array kMethods = {
     Method{"/blixard.v1.PeerHeartbeats/Relay", Role::kReplica},
     Method{"/blixard.v1.PeerTransport/Exchange", Role::kReplica},
 
-    BLIXARD_OPERATOR_WRITES(BLIXARD_FOR_OPERATORS) BLIXARD_TENANT_WRITES(BLIXARD_FOR_TENANTS)};
+    Method{.path = "/blixard.v1.Nodes/Heartbeat",
+           .least = Role::kOperator,
+           .is_for_nodes = true,
+           .is_audited = false},
+    Method{.path = "/blixard.v1.Nodes/ListAssignments",
+           .least = Role::kOperator,
+           .is_for_nodes = true,
+           .is_audited = false},
+    Method{
+        .path = "/blixard.v1.Nodes/RegisterHost", .least = Role::kOperator, .is_for_nodes = true},
+    Method{.path = "/blixard.v1.Nodes/GetUserData", .least = Role::kOperator, .is_for_nodes = true},
+    Method{.path = "/blixard.v1.Nodes/JoinNode", .least = Role::kOperator, .is_for_nodes = true},
+    Method{
+        .path = "/blixard.v1.Nodes/ReportGuests", .least = Role::kOperator, .is_for_nodes = true},
+    Method{.path = "/blixard.v1.Nodes/ReportGuestLoad",
+           .least = Role::kOperator,
+           .is_for_nodes = true,
+           .is_audited = false},
+    Method{
+        .path = "/blixard.v1.Operations/ReportLoad", .least = Role::kOperator, .is_audited = false},
+
+    BLIXARD_OPERATOR_WRITES(BLIXARD_FOR_OPERATORS) BLIXARD_TENANT_WRITES(BLIXARD_FOR_TENANTS)
+        BLIXARD_OPERATION_WRITES(BLIXARD_WRITE) BLIXARD_LOAD_READS(BLIXARD_READ)
+            BLIXARD_OPERATION_READS(BLIXARD_READ) BLIXARD_OPERATION_PLANS(BLIXARD_READ)};
 
 #undef BLIXARD_FOR_OPERATORS
 #undef BLIXARD_FOR_TENANTS
+#undef BLIXARD_WRITE
+#undef BLIXARD_READ
 
 const Method* Find(absl::string_view path) {
-  for (const Method& method : kMethods) {
-    if (method.path == path) return &method;
-  }
-  for (const Method& method : kOperationMethods) {
-    if (method.path == path) return &method;
-  }
-  return nullptr;
+  const auto method = std::ranges::find(kMethods, path, &Method::path);
+  return method == kMethods.end() ? nullptr : &*method;
 }
 
 // The highest role counts that a certificate names.

@@ -49,11 +49,7 @@ std::string EscapeHtml(absl::string_view text) {
   return escaped;
 }
 
-std::string FormatGrouped(uint64_t value) {
-  std::string digits = absl::StrCat(value);
-  for (size_t end = digits.size(); end > 3; end -= 3) digits.insert(end - 3, 1, ',');
-  return digits;
-}
+std::string FormatGrouped(uint64_t value) { return fmt::to_string(fmt::group_digits(value)); }
 
 std::string FormatNumber(double value) {
   if (!std::isfinite(value)) return "n/a";
