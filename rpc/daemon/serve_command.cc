@@ -14,12 +14,12 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "rpc/daemon/commands.h"
+#include "rpc/daemon/config_file.h"
 #include "rpc/daemon/embedded_service.h"
 #include "rpc/daemon/pool_trimmer.h"
 #include "rpc/daemon/process_log.h"
 #include "rpc/daemon/serve_flags.h"
 #include "rpc/daemon/service_manager.h"
-#include "rpc/daemon/settings.h"
 #include "rpc/daemon/termination.h"
 #include "rpc/monitoring/repeating_thread.h"
 #include "rpc/net/server_credentials.h"
@@ -27,18 +27,40 @@
 namespace blixard::rpc {
 namespace {
 
+struct Settings {
+  ServeFlags flags;
+  std::string text;  // all of them, a line each, as a config file
+};
+
+// Takes the flags that `given` has parsed, and the rest from `config_file` unless that is empty.
+absl::StatusOr<Settings> ReadSettings(const CLI::App& given, const std::string& config_file) {
+  Settings settings;
+  CLI::App command;
+  settings.flags.AddTo(command);
+  for (const CLI::Option* const flag : given.get_options()) {
+    if (flag->count() == 0 || !flag->get_configurable()) continue;
+    CLI::Option* const option = command.get_option(flag->get_name());
+    option->add_result(flag->results());
+    option->run_callback();
+  }
+  if (!config_file.empty()) {
+    if (absl::Status read = ReadConfigFile(config_file, command); !read.ok()) return read;
+  }
+  settings.text = command.config_to_str(/*default_also=*/true);
+  return settings;
+}
+
 int Usage(const absl::Status& wrong) {
   std::cerr << "blixardd serve: " << wrong.message() << "; see blixardd serve --help\n";
   return 2;
 }
 
-// Reads all settings anew, and logs which of those that differ from `at_start` need a restart. If
-// any is invalid, nothing changes.
-void ReloadSettings(const SettingsSource& source, const Settings& at_start,
+// Applies the settings that were read anew, and logs which of those that differ from `at_start`
+// need a restart. If any is invalid, nothing changes.
+void ReloadSettings(const absl::StatusOr<Settings>& settings, const Settings& at_start,
                     EmbeddedService& service) {
   constexpr std::array<absl::string_view, 4> kReloadable = {
       "log-level", "log-format", "client-calls", "client-calls-per-second"};
-  const absl::StatusOr<Settings> settings = source.Read();
   const absl::Status valid = settings.ok() ? settings->flags.Parse().status() : settings.status();
   if (!valid.ok()) {
     LOG(ERROR) << "reload failed, keeping the current settings: " << valid.message();
@@ -66,8 +88,8 @@ void ReloadCertificates(const ServerTls& tls) {
   }
 }
 
-int Serve(const SettingsSource& source) {
-  absl::StatusOr<Settings> settings = source.Read();
+int Serve(const CLI::App& given, const std::string& config_file) {
+  absl::StatusOr<Settings> settings = ReadSettings(given, config_file);
   if (!settings.ok()) return Usage(settings.status());
   const absl::StatusOr<EmbeddedServiceOptions> options = settings->flags.Parse();
   if (!options.ok()) return Usage(options.status());
@@ -94,7 +116,7 @@ int Serve(const SettingsSource& source) {
   for (Wakeup why = AwaitReloadOrTermination(interval); why != Wakeup::kEnd;
        why = AwaitReloadOrTermination(interval)) {
     if (why == Wakeup::kReload) {
-      ReloadSettings(source, *settings, **server);
+      ReloadSettings(ReadSettings(given, config_file), *settings, **server);
       ReloadCertificates(options->tls);
     }
     if ((*server)->IsLive()) TellServiceManager("WATCHDOG=1");
@@ -126,8 +148,7 @@ void AddServeCommand(CLI::App& app, int* exit_code) {
       "  blixardctl cluster add 4 127.0.0.1:7004\n\n"
       "Exit codes: 0 stopped by SIGTERM or SIGINT; 1 startup, disk or state failure; 2 usage "
       "error.");
-  serve->callback(
-      [serve, flags, config, exit_code] { *exit_code = Serve(SettingsSource(*serve, *config)); });
+  serve->callback([serve, flags, config, exit_code] { *exit_code = Serve(*serve, *config); });
 }
 
 }  // namespace blixard::rpc
