@@ -17,7 +17,6 @@
 #include "rpc/dashboard/assets.h"
 #include "rpc/dashboard/heat_map.h"
 #include "rpc/dashboard/listings.h"
-#include "rpc/dashboard/object_tables.h"
 #include "rpc/monitoring/operation_counts.h"
 #include "rpc/net/host_port.h"
 #include "rpc/operations/load_calls.h"

@@ -1,4 +1,4 @@
-// Pages of operations, events, tenants, groups and pools, worded as by blixardctl.
+// Pages of nodes, VMs, operations, events, tenants, groups and pools, worded as by blixardctl.
 #ifndef BLIXARD_RPC_DASHBOARD_LISTINGS_H_
 #define BLIXARD_RPC_DASHBOARD_LISTINGS_H_
 
@@ -21,6 +21,16 @@ Listing ListEvents;
 Listing ListTenants;
 Listing ListGroups;
 Listing ListPools;
+
+// Filters: `q` is a part of the name, in either case, and for VMs may begin with "TENANT/"; `label`
+// is a selector; `state`. `sort` names a column, with a leading "-" for descending order.
+Listing ListNodes;       // also by `zone` and `rack`, the values of the labels `by` and `then`
+Listing ListVms;         // also by `group`, whose tenant is `owner`
+Listing ListPendingVms;  // only by `q`
+
+// The response is empty if the object does not exist.
+Listing ShowNode;  // by `name`, with a page of its VMs
+Listing ShowVm;    // by `tenant` and `name`; placed or pending
 
 }  // namespace blixard::dashboard
 

@@ -1,5 +1,4 @@
-#include "rpc/dashboard/object_tables.h"
-
+// The tables of nodes and VMs, filtered and sorted, and the details of one node or VM.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -12,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "rpc/client/vm_name.h"
+#include "rpc/dashboard/listings.h"
 #include "rpc/dashboard/state_scan.h"
 #include "rpc/selector/selector_syntax.h"
 #include "rpc/service/lifecycle_status.h"

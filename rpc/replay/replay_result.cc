@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "rpc/replay/node_shares.h"
-#include "rpc/replay/percentile.h"
+#include "rpc/replay/report.h"
 
 namespace blixard::rpc {
 namespace {

@@ -3,7 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cmath>
+#include <cstddef>
+#include <cstdio>
+#include <filesystem>
+#include <system_error>
 
 #include "absl/strings/str_cat.h"
 #include "rpc/replay/charts/heat_map.h"
@@ -183,6 +188,36 @@ std::string RenderLatency(const ReportLatency& latency) {
       RenderLogHistogram(MakeHistogram(latency)), "</div>\n</section>\n");
 }
 
+constexpr int kBucketsPerPower = 10;
+constexpr double kLeastUs = 1e-3;
+constexpr double kMostUs = 1e12;  // eleven days: nothing waits longer; bounds the buckets
+
+// Bucket `number` ends at 10^(number / kBucketsPerPower).
+double EndOfBucket(int number) {
+  return std::pow(10, static_cast<double>(number) / kBucketsPerPower);
+}
+
+int BucketOf(double us) {
+  const int guess = static_cast<int>(std::ceil(std::log10(us) * kBucketsPerPower - 1e-9));
+  return us > EndOfBucket(guess) ? guess + 1 : guess;
+}
+
+struct Rank {
+  const char* label;
+  double share;
+};
+constexpr Rank kRanks[] = {{"p50", 0.5}, {"p90", 0.9}, {"p99", 0.99}, {"p99.9", 0.999}, {"max", 1}};
+
+absl::Status WriteFile(const std::string& path, absl::string_view content) {
+  FILE* file = std::fopen(path.c_str(), "wbe");
+  if (file == nullptr) return absl::ErrnoToStatus(errno, absl::StrCat("create ", path));
+  const bool written = std::fwrite(content.data(), 1, content.size(), file) == content.size();
+  const int write_error = errno;
+  if (std::fclose(file) != 0) return absl::ErrnoToStatus(errno, absl::StrCat("write ", path));
+  return written ? absl::OkStatus()
+                 : absl::ErrnoToStatus(write_error, absl::StrCat("write ", path));
+}
+
 }  // namespace
 
 std::string RenderReport(const Report& report) {
@@ -194,6 +229,46 @@ std::string RenderReport(const Report& report) {
       RenderBalance(report.nodes), RenderSeries(report), RenderLatency(report.latency),
       "<footer>Point at a square, mark, line or bar for its figures. This page fetches "
       "nothing.</footer>\n</main>\n</body>\n</html>\n");
+}
+
+ReportLatency SummarizeLatency(absl::Span<double> samples_us) {
+  ReportLatency latency;
+  if (samples_us.empty()) return latency;
+  for (double& us : samples_us) us = us > kLeastUs ? std::min(us, kMostUs) : kLeastUs;
+  std::sort(samples_us.begin(), samples_us.end());
+  const int first = BucketOf(samples_us.front());
+  const int last = BucketOf(samples_us.back());
+  for (int number = first; number <= last; ++number) {
+    latency.buckets.push_back({.up_to_us = EndOfBucket(number)});
+  }
+  for (const double us : samples_us) {
+    const int bucket = BucketOf(us) - first;
+    ++latency.buckets[static_cast<size_t>(bucket)].count;
+  }
+  for (const Rank& rank : kRanks) {
+    latency.percentiles.push_back({rank.label, Percentile(samples_us, rank.share)});
+  }
+  return latency;
+}
+
+absl::Status WriteReport(const Report& report, const std::string& directory) {
+  if (directory.empty()) {
+    return absl::InvalidArgumentError("the report directory must not be empty");
+  }
+  std::error_code error;
+  std::filesystem::create_directories(directory, error);
+  if (error) {
+    return absl::ErrnoToStatus(error.value(), absl::StrCat("create directory ", directory));
+  }
+  // Beside and renamed: whoever looks meanwhile sees the old page or the new one.
+  const std::string path = absl::StrCat(directory, "/index.html");
+  const std::string beside = absl::StrCat(path, ".new");
+  absl::Status status = WriteFile(beside, RenderReport(report));
+  if (status.ok() && std::rename(beside.c_str(), path.c_str()) != 0) {
+    status = absl::ErrnoToStatus(errno, absl::StrCat("rename to ", path));
+  }
+  if (!status.ok()) std::remove(beside.c_str());
+  return status;
 }
 
 }  // namespace blixard::rpc

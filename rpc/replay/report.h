@@ -5,6 +5,9 @@
 #ifndef BLIXARD_RPC_REPLAY_REPORT_H_
 #define BLIXARD_RPC_REPLAY_REPORT_H_
 
+#include <algorithm>
+#include <cmath>
+#include <cstddef>
 #include <string>
 
 #include "absl/status/status.h"
@@ -25,6 +28,14 @@ std::string RenderReport(const Report& report);
 // missing, an existing index.html is replaced as a whole. Errors name the path and the reason:
 // kInvalidArgument for an empty path, else what errno maps to.
 absl::Status WriteReport(const Report& report, const std::string& directory);
+
+// The smallest of the ascending `sorted` that at least `share` (0 to 1) of them do not exceed; 0
+// when there are none.
+inline double Percentile(absl::Span<const double> sorted, double share) {
+  if (sorted.empty()) return 0;
+  const auto rank = static_cast<size_t>(std::ceil(share * static_cast<double>(sorted.size())));
+  return sorted[std::clamp<size_t>(rank, 1, sorted.size()) - 1];
+}
 
 }  // namespace blixard::rpc
 

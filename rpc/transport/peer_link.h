@@ -20,7 +20,6 @@
 #include "rpc/net/tcp_socket.h"
 #include "rpc/transport/connect_targets.h"
 #include "rpc/transport/link_error.h"
-#include "rpc/transport/link_limits.h"
 #include "rpc/transport/peer_wire.h"
 #include "rpc/transport/send_queue.h"
 

@@ -21,11 +21,11 @@
 #include "raft/runtime/transport.h"
 #include "rpc/net/name_lookup.h"
 #include "rpc/net/socket_poller.h"
-#include "rpc/transport/link_limits.h"
 #include "rpc/transport/link_table.h"
 #include "rpc/transport/peer_addresses.h"
 #include "rpc/transport/peer_link.h"
 #include "rpc/transport/peer_wire.h"
+#include "rpc/transport/send_queue.h"
 
 namespace blixard::rpc {
 

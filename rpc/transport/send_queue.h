@@ -17,6 +17,12 @@
 
 namespace blixard::rpc {
 
+// Bytes that wait for one peer; once they are reached, messages are dropped until there is less,
+// and Raft repeats them. So at most this and one message wait, and five eighths as much of
+// forwarded proposals and outcomes. A suspended peer must not make this replica grow (redpanda
+// #26737).
+inline constexpr size_t kMaxWaitingBytes = size_t{16} << 20;
+
 // One FIFO per traffic class, served by deficit round robin. Each round starts with control
 // messages, so they wait for at most one round of the others, and every class keeps a share of a
 // saturated link. Allocates only while it grows. Not thread-safe.

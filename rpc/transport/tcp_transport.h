@@ -30,9 +30,9 @@
 #include "rpc/net/name_lookup.h"
 #include "rpc/net/socket_poller.h"
 #include "rpc/net/tcp_socket.h"
-#include "rpc/transport/link_limits.h"
 #include "rpc/transport/message_intake.h"
 #include "rpc/transport/peer_links.h"
+#include "rpc/transport/send_queue.h"
 #include "rpc/transport/tcp_stream.h"
 
 namespace blixard::rpc {

@@ -9,7 +9,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/apply/apply_phases.h"
-#include "rpc/cli/apply/apply_prediction.h"
 #include "rpc/cli/apply/change_report.h"
 #include "rpc/cli/apply/live_fetch.h"
 #include "rpc/cli/ask.h"
@@ -20,7 +19,7 @@
 #include "rpc/cli/json.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/manifest/apply_plan.h"
-#include "rpc/cli/manifest/manifest_check.h"
+#include "rpc/cli/manifest/manifest_reader.h"
 #include "rpc/cli/manifest/manifest_writer.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/operation/operation_runner.h"

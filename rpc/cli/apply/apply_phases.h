@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "rpc/cli/manifest/apply_plan.h"
 #include "rpc/client/placement_client.h"
@@ -23,6 +24,11 @@ struct ApplyReport {
 ApplyReport RunPhases(manifest::ApplyPlan& plan, const manifest::ApplyOptions& options,
                       PlacementClient& client,
                       absl::FunctionRef<absl::StatusOr<manifest::ApplyPlan>()> replan);
+
+// Adds to the refusals and doubts of each phase. Each dry run sees the cluster as it is, so a
+// change that depends on another one gets a doubt. Afterwards `plan` must not be executed. Fails
+// only if the cluster does not respond.
+absl::Status PredictRefusals(manifest::ApplyPlan& plan, PlacementClient& client);
 
 }  // namespace blixard::rpc
 

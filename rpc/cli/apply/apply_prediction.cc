@@ -1,11 +1,11 @@
-#include "rpc/cli/apply/apply_prediction.h"
-
+// Predicts which changes of a manifest the cluster would refuse, with the server's dry runs.
 #include <algorithm>
 #include <map>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "rpc/cli/apply/apply_phases.h"
 #include "rpc/cli/apply/batch_sender.h"
 #include "rpc/cli/ask.h"
 #include "rpc/client/operations_client.h"

@@ -7,7 +7,6 @@
 #include <utility>
 #include <variant>
 
-#include "rpc/cli/apply/file_order.h"
 #include "rpc/client/operations_client.h"
 #include "rpc/inventory/executor.h"
 #include "rpc/wording/placement_words.h"

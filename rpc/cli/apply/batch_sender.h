@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "rpc/cli/manifest/apply_plan.h"
 #include "rpc/cli/manifest/vm_batches.h"
 #include "rpc/client/placement_client.h"
 
@@ -28,6 +29,10 @@ struct BatchSender {
 // Returns one result per change of kNewVms. Calls `on_progress` once per VM, on one thread.
 std::vector<absl::Status> CreateNewVms(const manifest::ApplyPlan& plan, PlacementClient& client,
                                        const std::function<void()>& on_progress);
+
+// True if there are fewer than 100 VMs, and the scheduler says that each keeps all of its feasible
+// nodes wherever the VMs before it are placed. False if in doubt, and after any error.
+bool FitsInFileOrder(const manifest::PhasePlan& new_vms, PlacementClient& client);
 
 }  // namespace blixard::rpc
 

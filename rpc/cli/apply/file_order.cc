@@ -1,5 +1,5 @@
-#include "rpc/cli/apply/file_order.h"
-
+// Decides whether apply may create new VMs in the order of the file. VM IDs, and with them MAC
+// addresses, follow the order of creation, and users of small manifests rely on that.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "rpc/cli/apply/batch_sender.h"
 #include "rpc/cli/manifest/vm_batches.h"
 
 namespace blixard::rpc {

@@ -1,5 +1,4 @@
-#include "rpc/cli/manifest/manifest_check.h"
-
+// The checks of a manifest that need no cluster.
 #include <glog/logging.h>
 
 #include <initializer_list>
@@ -10,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "rpc/cli/manifest/manifest_reader.h"
 #include "rpc/cli/manifest/object_changes.h"
 #include "rpc/cli/manifest/objects.h"
 #include "rpc/inventory/plan/usage.h"

@@ -123,6 +123,11 @@ class ManifestReader {
   bool has_more_errors_ = false;
 };
 
+// Adds every error to `reader`. If it has no error afterwards, names are valid and unique, and
+// ToApi succeeds for every object. A `tenant` that is not empty is the default for VMs, and allows
+// only its own VMs and groups.
+void CheckManifest(ManifestReader& reader, const std::string& tenant);
+
 }  // namespace blixard::rpc::manifest
 
 #endif  // BLIXARD_RPC_CLI_MANIFEST_MANIFEST_READER_H_

@@ -7,7 +7,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "rpc/inventory/sources/label_list.h"
 #include "rpc/inventory/sources/quantity.h"
 #include "rpc/inventory/sources/states.h"
 #include "rpc/parsing/amount.h"

@@ -25,6 +25,10 @@ uint32_t ReadCount(const Value& value, Item& item);
 // Marks a node as unschedulable, and reports `reason`.
 void Cordon(absl::string_view reason, Item& item);
 
+// Reads an object, or text: a=1,b=2 or a=1;b=2, OpenStack's a='1', b='2' and {'a': '1'}, or JSON.
+// Fails the item if it is unclear where a label ends.
+void ReadLabelList(const Value& list, Item& item);
+
 }  // namespace blixard::rpc::inventory
 
 #endif  // BLIXARD_RPC_INVENTORY_SOURCES_ITEM_READER_H_

@@ -1,5 +1,4 @@
-#include "rpc/inventory/sources/label_list.h"
-
+// The labels in one cell or member of a record.
 #include <algorithm>
 #include <optional>
 #include <string>

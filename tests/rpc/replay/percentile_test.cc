@@ -1,8 +1,9 @@
-#include "rpc/replay/percentile.h"
 
 #include <gtest/gtest.h>
 
 #include <vector>
+
+#include "rpc/replay/report.h"
 
 namespace blixard::rpc {
 namespace {

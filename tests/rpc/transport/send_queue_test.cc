@@ -8,7 +8,6 @@
 #include "raft/core/message_codec.h"
 #include "raft/runtime/replica/proposal_forwarder.h"
 #include "raft/storage/snapshot_transfer_codec.h"
-#include "rpc/transport/link_limits.h"
 #include "tests/seed.h"
 
 namespace blixard::rpc {

@@ -21,7 +21,7 @@
 #include "raft/runtime/blocking_calls.h"
 #include "rpc/daemon/child_process.h"
 #include "rpc/net/tcp_socket.h"
-#include "rpc/transport/link_limits.h"
+#include "rpc/transport/send_queue.h"
 #include "tests/rpc/transport/networked_replica.h"
 
 namespace blixard::rpc {
