@@ -10,7 +10,6 @@
 #include <cstdlib>
 #include <future>
 #include <mutex>
-#include <optional>
 #include <set>
 #include <string>
 #include <system_error>

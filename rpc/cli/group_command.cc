@@ -22,7 +22,6 @@
 #include "rpc/cli/group_rules.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/listings.h"
-#include "rpc/cli/name_flag.h"
 #include "rpc/cli/patching.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/targets.h"

@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <iostream>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,7 +15,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "rpc/cli/apply/change_report.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/cluster/problems_command.h"
@@ -31,7 +29,6 @@
 #include "rpc/inventory/sources/columns.h"
 #include "rpc/inventory/sources/inventory.h"
 #include "rpc/proto/output.pb.h"
-#include "rpc/status/valid_text.h"
 #include "rpc/wording/placement_words.h"
 #include "scheduler/model/resources.h"
 

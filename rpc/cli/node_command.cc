@@ -8,7 +8,6 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/confirmation.h"
-#include "rpc/cli/name_flag.h"
 #include "rpc/cli/node/node_lifecycle.h"
 #include "rpc/cli/node/node_show.h"
 #include "rpc/cli/resource_flags.h"

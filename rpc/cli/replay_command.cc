@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/json.h"

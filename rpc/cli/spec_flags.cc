@@ -6,7 +6,6 @@
 #include "rpc/cli/choice_flag.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/wording/label_words.h"
-#include "scheduler/model/policies.h"
 #include "scheduler/model/policy_names.h"
 #include "scheduler/replicated/format/manifest_owner.h"
 

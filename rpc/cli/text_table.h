@@ -3,7 +3,6 @@
 #define BLIXARD_RPC_CLI_TEXT_TABLE_H_
 
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"

@@ -1,17 +1,14 @@
 // blixardctl vm: create, place, adopt, set, delete, get, list, explain, count.
 #include <memory>
 
-#include "absl/status/status.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/list_flag.h"
-#include "rpc/cli/name_flag.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/vm/vm_show.h"
 #include "rpc/cli/vm/vm_steps.h"
 #include "rpc/cli/vm_flags.h"
 #include "rpc/proto/placement.pb.h"
-#include "rpc/wording/placement_words.h"
 
 namespace blixard::rpc {
 

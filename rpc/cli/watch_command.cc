@@ -15,7 +15,6 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/json.h"
-#include "rpc/cli/resource_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/client/placement_client.h"
 #include "rpc/proto/operations.pb.h"

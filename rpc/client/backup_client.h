@@ -3,7 +3,6 @@
 #define BLIXARD_RPC_CLIENT_BACKUP_CLIENT_H_
 
 #include <string>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"

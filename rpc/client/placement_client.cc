@@ -11,7 +11,6 @@
 #include "rpc/client/field_levels.h"
 #include "rpc/client/limited_context.h"
 #include "rpc/client/local_client.h"
-#include "rpc/client/open_calls.h"
 #include "rpc/client/remote_client.h"
 #include "rpc/client/replica_stubs.h"
 #include "rpc/client/untyped_call.h"

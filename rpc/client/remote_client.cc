@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <future>
-#include <memory>
 #include <utility>
 #include <vector>
 

@@ -7,7 +7,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "absl/time/time.h"
 #include "rpc/client/member_id.h"
 #include "rpc/daemon/option_rules.h"
 #include "rpc/daemon/process_log.h"

@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/time/time.h"
 #include "raft/core/types.h"
 #include "rpc/client/replica_client.h"
 #include "rpc/client/state_differences.h"

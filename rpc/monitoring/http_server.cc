@@ -27,7 +27,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
 #include "raft/runtime/replica/shortage.h"
 #include "rpc/net/listening.h"
 #include "rpc/net/tls_context.h"

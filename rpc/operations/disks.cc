@@ -7,7 +7,6 @@
 
 #include "absl/status/status.h"
 #include "rpc/operations/lifecycle_writes.h"
-#include "rpc/operations/operation_reads.h"
 #include "rpc/status/valid_text.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 

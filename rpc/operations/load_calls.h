@@ -2,8 +2,6 @@
 #ifndef BLIXARD_RPC_OPERATIONS_LOAD_CALLS_H_
 #define BLIXARD_RPC_OPERATIONS_LOAD_CALLS_H_
 
-#include <cstdint>
-
 #include "absl/status/status.h"
 #include "raft/core/types.h"
 #include "rpc/client/operations_methods.h"

@@ -6,7 +6,6 @@
 #include "rpc/service/specs.h"
 #include "scheduler/model/labels.h"
 #include "scheduler/model/names.h"
-#include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/short_text.h"
 #include "scheduler/replicated/format/spec_codec.h"
 

@@ -12,7 +12,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
-#include "rpc/service/lifecycle_status.h"
 #include "rpc/service/pending_vms.h"
 #include "rpc/service/placement_answers.h"
 #include "rpc/service/specs.h"

@@ -1,6 +1,5 @@
 #include "rpc/parsing/csv_header.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/ascii.h"

@@ -1,7 +1,5 @@
 #include "rpc/replay/node_shares.h"
 
-#include <algorithm>
-
 #include "absl/strings/str_cat.h"
 #include "rpc/replay/charts/svg_text.h"
 

@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "rpc/client/placement_client.h"
 #include "rpc/replay/traces/events.h"

@@ -4,7 +4,6 @@
 #define BLIXARD_RPC_REPLAY_REPLAY_RESULT_H_
 
 #include <string>
-#include <vector>
 
 #include "absl/types/span.h"
 #include "rpc/proto/cluster.pb.h"

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "memory_optimization/pool_config.h"
 #include "rpc/server/carrier_call.h"
 #include "rpc/server/stream_call.h"
 #include "rpc/server/unary_call.h"

@@ -2,7 +2,6 @@
 
 #include <condition_variable>
 #include <future>
-#include <string>
 
 #include "absl/status/status.h"
 #include "raft/core/checksum.h"

@@ -1,7 +1,6 @@
 #include "rpc/service/batch_stream.h"
 
 #include <algorithm>
-#include <string>
 #include <utility>
 
 #include "rpc/service/request_gate.h"

@@ -1,6 +1,5 @@
 #include "rpc/service/placement_answers.h"
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,7 +11,6 @@
 #include "rpc/service/pending_vms.h"
 #include "rpc/service/specs.h"
 #include "rpc/status/error_status.h"
-#include "scheduler/core/names.h"
 #include "scheduler/model/labels.h"
 #include "scheduler/model/node_spec.h"
 #include "scheduler/replicated/format/manifest_owner.h"
@@ -20,7 +18,6 @@
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/vm_key.h"
-#include "scheduler/state/groups.h"
 #include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {

@@ -3,22 +3,16 @@
 #include <algorithm>
 #include <optional>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "rpc/service/change_outcomes.h"
 #include "rpc/service/change_requests.h"
 #include "rpc/service/placement_answers.h"
 #include "rpc/service/specs.h"
 #include "rpc/status/error_status.h"
-#include "scheduler/core/fleet.h"
-#include "scheduler/core/names.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/filter/plugins.h"
-#include "scheduler/model/demand.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/planners/batch.h"
 #include "scheduler/planners/explain.h"

@@ -1,11 +1,8 @@
 #include "rpc/service/placement_service.h"
 
 #include <functional>
-#include <optional>
-#include <string>
 
 #include "rpc/client/placement_methods.h"
-#include "rpc/monitoring/change_counts.h"
 #include "rpc/proto/server_messages.pb.h"
 #include "rpc/service/batch_stream.h"
 

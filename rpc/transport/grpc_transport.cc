@@ -7,7 +7,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "memory_optimization/object_pool.h"
 #include "raft/runtime/replica/shortage.h"
 #include "rpc/net/listening.h"
 #include "rpc/net/replica_verifier.h"

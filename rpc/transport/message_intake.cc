@@ -6,7 +6,6 @@
 #include "absl/status/statusor.h"
 #include "memory_optimization/buffer_pool.h"
 #include "memory_optimization/byte_reader.h"
-#include "memory_optimization/object_pool.h"
 #include "raft/core/message.h"
 #include "raft/core/message_codec.h"
 #include "raft/runtime/groups/heartbeat_bundle.h"

@@ -5,9 +5,7 @@
 #include "rpc/status/valid_text.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/filter/filters.h"
-#include "scheduler/filter/plugins.h"
 #include "scheduler/model/demand.h"
-#include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
 

@@ -2,7 +2,6 @@
 #ifndef BLIXARD_RPC_CLI_APPLY_BATCH_SENDER_H_
 #define BLIXARD_RPC_CLI_APPLY_BATCH_SENDER_H_
 
-#include <cstddef>
 #include <functional>
 #include <vector>
 

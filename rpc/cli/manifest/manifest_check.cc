@@ -3,7 +3,6 @@
 
 #include <initializer_list>
 #include <type_traits>
-#include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/ascii.h"

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/status/statusor.h"
 #include "rpc/cli/manifest/manifest.pb.h"
 #include "rpc/inventory/plan/plan.h"
 

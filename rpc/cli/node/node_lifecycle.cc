@@ -15,7 +15,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_join.h"
-#include "rpc/cli/ask.h"
 #include "rpc/cli/choice_flag.h"
 #include "rpc/cli/confirmation.h"
 #include "rpc/cli/node/node_show.h"

@@ -8,7 +8,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "rpc/cli/ask.h"
 #include "rpc/cli/cluster/problems_command.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/extra_writes.h"

@@ -9,7 +9,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "rpc/cli/ask.h"
 #include "rpc/cli/cluster/problems_command.h"
 #include "rpc/cli/command_context.h"
 #include "rpc/cli/commands.h"

@@ -3,7 +3,6 @@
 #define BLIXARD_RPC_INVENTORY_PLAN_GROUP_PLANNER_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <map>
 #include <set>
 #include <string>

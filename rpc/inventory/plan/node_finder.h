@@ -2,7 +2,6 @@
 #ifndef BLIXARD_RPC_INVENTORY_PLAN_NODE_FINDER_H_
 #define BLIXARD_RPC_INVENTORY_PLAN_NODE_FINDER_H_
 
-#include <cstdint>  // Debian's Abseil needs it first
 #include <string>
 
 #include "absl/container/flat_hash_map.h"

@@ -12,7 +12,6 @@
 #include "rpc/service/specs.h"
 #include "scheduler/model/node_spec.h"
 #include "scheduler/replicated/format/spec_codec.h"
-#include "scheduler/state/ledger.h"
 
 namespace blixard::rpc::inventory {
 namespace {

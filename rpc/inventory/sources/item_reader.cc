@@ -4,9 +4,7 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "rpc/inventory/sources/quantity.h"
 #include "rpc/inventory/sources/states.h"
 #include "rpc/parsing/amount.h"

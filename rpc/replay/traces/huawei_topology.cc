@@ -1,7 +1,5 @@
 #include "rpc/replay/traces/huawei_topology.h"
 
-#include <utility>
-
 #include "absl/strings/str_cat.h"
 #include "rpc/parsing/csv_fields.h"
 #include "rpc/parsing/csv_rows.h"

@@ -3,7 +3,6 @@
 #include <glog/logging.h>
 
 #include <cmath>
-#include <string>
 
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
