@@ -29,8 +29,7 @@ using raft::ReplicaId;
 using raft::ReplicaRequest;
 
 const PeerStatus* FindPeer(const NodeStatus& status, ReplicaId id) {
-  const auto found = std::find_if(status.peers.begin(), status.peers.end(),
-                                  [id](const PeerStatus& peer) { return peer.id == id; });
+  const auto found = std::ranges::find(status.peers, id, &PeerStatus::id);
   return found == status.peers.end() ? nullptr : &*found;
 }
 

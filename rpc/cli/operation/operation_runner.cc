@@ -52,15 +52,14 @@ const v1::Operation& DecidingOperation(const v1::OperationResponse& response) {
 }
 
 bool AwaitsOwner(const v1::OperationResponse& response) {
-  return std::any_of(response.steps().begin(), response.steps().end(),
-                     [](const v1::Step& step) { return step.awaits_owner(); });
+  return std::ranges::any_of(response.steps(),
+                             [](const v1::Step& step) { return step.awaits_owner(); });
 }
 
 // A blocker may go away when a step in progress ends.
 bool IsStuck(const v1::OperationResponse& response) {
   return DecidingOperation(response).blocked() &&
-         std::all_of(response.steps().begin(), response.steps().end(),
-                     [](const v1::Step& step) { return step.queued(); });
+         std::ranges::all_of(response.steps(), [](const v1::Step& step) { return step.queued(); });
 }
 
 // Adds the steps of `operation`, or of any if that is 0, that `is_wanted` accepts.

@@ -173,8 +173,7 @@ class NodeMerge {
 
   void MergeResource(const std::string& name, uint32_t amount) {
     auto& others = *traits_.mutable_others();
-    const auto old = std::find_if(others.begin(), others.end(),
-                                  [&](const auto& other) { return other.name() == name; });
+    const auto old = std::ranges::find(others, name, &v1::NamedAmount::name);
     if (old != others.end() && old->amount() == amount) return;
     if (old == others.end() && others.size() == scheduler::kMaxOthers) {
       return item_.Warn(

@@ -211,9 +211,8 @@ class VmUpdate {
   static bool ContainsAll(const auto& messages, const auto& wanted) {
     std::set<std::string> encoded;
     for (const auto& message : messages) encoded.insert(message.SerializeAsString());
-    return std::all_of(wanted.begin(), wanted.end(), [&](const auto& message) {
-      return encoded.contains(message.SerializeAsString());
-    });
+    return std::ranges::all_of(
+        wanted, [&](const auto& message) { return encoded.contains(message.SerializeAsString()); });
   }
 
   // An import only records. It never makes an agent act, or overrides a start or stop in progress.

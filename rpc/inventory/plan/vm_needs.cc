@@ -20,9 +20,7 @@ namespace {
 constexpr size_t kMaxConstraintBytes = scheduler::kMaxSpecBytes / 2;
 
 bool HasResource(const v1::Node& node, const std::string& name) {
-  const auto& others = node.traits().others();
-  return std::any_of(others.begin(), others.end(),
-                     [&](const auto& other) { return other.name() == name; });
+  return std::ranges::contains(node.traits().others(), name, &v1::NamedAmount::name);
 }
 
 v1::VmNeeds ConstraintsOf(Item& item) {
@@ -97,8 +95,8 @@ bool CanHost(const v1::Node& node, const v1::VmNeeds& needs) {
   for (const std::string& model : needs.gpus().models()) gpus += CountGpus(node, model);
   return gpus >= needs.gpus().count() &&
          std::max<uint32_t>(node.traits().cells_size(), 1) >= needs.cells() &&
-         std::all_of(needs.others().begin(), needs.others().end(),
-                     [&](const auto& other) { return HasResource(node, other.name()); });
+         std::ranges::all_of(needs.others(),
+                             [&](const auto& other) { return HasResource(node, other.name()); });
 }
 
 }  // namespace blixard::rpc::inventory

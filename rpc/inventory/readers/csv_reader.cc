@@ -60,7 +60,7 @@ DecimalMark DetectMark(absl::string_view text, const Dialect& dialect,
 
 // A border such as "+----+----+", as in the default output of the openstack command.
 bool IsBorder(const std::vector<std::string>& cells) {
-  return std::all_of(cells.begin(), cells.end(), [](const std::string& cell) {
+  return std::ranges::all_of(cells, [](const std::string& cell) {
     return cell.find_first_not_of("+-=") == std::string::npos;
   });
 }
@@ -70,9 +70,8 @@ bool IsBorder(const std::vector<std::string>& cells) {
 absl::Status ReadCsv(const std::string& path, absl::string_view text, const TableOptions& options,
                      RecordVisitor visit) {
   // Checked first, because the passes below skip empty cells without counting them.
-  const size_t cells = std::count_if(text.begin(), text.end(), [](char c) {
-    return c == '\n' || c == ',' || c == ';' || c == '\t' || c == '|';
-  });
+  const size_t cells = std::ranges::count_if(
+      text, [](char c) { return c == '\n' || c == ',' || c == ';' || c == '\t' || c == '|'; });
   if (cells > kMaxCells) {
     return absl::InvalidArgumentError(absl::StrCat(path, ": more than ", kMaxCells, " cells"));
   }

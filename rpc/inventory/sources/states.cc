@@ -9,8 +9,7 @@ namespace blixard::rpc::inventory {
 namespace {
 
 bool IsAnyOf(absl::string_view text, std::initializer_list<absl::string_view> words) {
-  return std::any_of(words.begin(), words.end(),
-                     [&](absl::string_view word) { return SameKey(text, word); });
+  return std::ranges::any_of(words, [&](absl::string_view word) { return SameKey(text, word); });
 }
 
 std::optional<ItemState> ParseNodeState(absl::string_view text) {
