@@ -6,7 +6,7 @@ set -eux
 # fails COMMAND...
 fails() { if "$@"; then exit 1; fi; }
 
-apt-get install --yes --no-install-recommends /packages/*.deb cmake g++ make pkg-config
+apt-get install --yes --no-install-recommends /packages/*.deb make pkg-config
 examples=/usr/share/doc/libblixard-dev/examples
 cd "$(mktemp -d)"
 

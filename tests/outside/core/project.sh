@@ -17,8 +17,8 @@ enter_project() {
   sed -i "s|/path/to/blixard|$blixard|" WORKSPACE
 }
 
-# Without a server, so that `time` sees all of Bazel's work.
-run_bazel() { in_clean_environment bazel --batch --output_base="$work/output" "$@"; }
+# Debian's Bazel, even if another lies beside g++. Without a server, so that `time` sees all of Bazel's work.
+run_bazel() { in_clean_environment /usr/bin/bazel --batch --output_base="$work/output" "$@"; }
 
 # timed COMMAND...
 timed() {

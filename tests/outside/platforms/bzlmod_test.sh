@@ -8,17 +8,9 @@ set -euo pipefail
 
 work=$cache/bzlmod
 
-# Leaves this machine's apt state alone.
 unpack_rule_sets() {
-  local apt=$TEST_TMPDIR/apt mirror package
-  local options=(-qq -o Dir::Etc::sourcelist="$apt/sources.list" -o Dir::Etc::sourceparts="$apt/none"
-    -o Dir::State::lists="$apt/lists" -o Dir::State::status="$apt/status" -o Dir::Cache="$apt")
-  mirror=$(debian_mirror)
-  mkdir -p "$apt"/{lists/partial,none}
-  : >"$apt/status"
-  echo "deb $mirror forky main" >"$apt/sources.list"
-  apt-get "${options[@]}" update
-  env -C "$apt" apt-get "${options[@]}" download bazel-{platforms,skylib,features} \
+  local apt=$TEST_TMPDIR/apt package
+  private_apt forky "$(dpkg --print-architecture)" "$apt" download bazel-{platforms,skylib,features} \
     bazel-rules-{cc,java,license,proto,python}
   for package in "$apt"/*.deb; do dpkg --extract "$package" "$apt/root"; done
   mv "$apt/root/usr/share/bazel" "$work/rule_sets"

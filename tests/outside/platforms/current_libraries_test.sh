@@ -9,7 +9,7 @@ conda_environment "$prefix" libgrpc=1.78 glog fmt cli11 zlib
 clone_into "$cache/current-libraries"
 cd "$cache/current-libraries"
 
-run() { in_clean_environment PATH="$prefix/bin:/usr/bin:/bin" PKG_CONFIG_PATH="$prefix/lib/pkgconfig" "$@"; }
+run() { in_clean_environment PATH="$prefix/bin:$clean_path" PKG_CONFIG_PATH="$prefix/lib/pkgconfig" "$@"; }
 trap 'run bazel shutdown' EXIT
 
 run_demo() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# On a Debian 12 with git and nothing else, tools/test installs what the project needs, builds and tests.
-# Needs root and mmdebstrap; takes its packages from where this machine takes its own.
+# On a Debian 12 with only git and the toolchain, tools/test installs what else the project needs, builds and tests.
+# Needs root, mmdebstrap and micromamba; takes its packages from where this machine takes its own.
 set -euo pipefail
 
 [ "$(id -u)" -eq 0 ] || { echo "want root, got user $(id -un)"; exit 1; }
@@ -11,7 +11,9 @@ tools=$(dirname "$(readlink -f "$TEST_SRCDIR/$TEST_WORKSPACE/tools/test")")
 # shellcheck disable=SC2016
 mmdebstrap --variant=minbase --include=git --format=null --quiet \
   --setup-hook='cp -r /etc/apt/sources.list* /etc/apt/apt.conf.d "$1/etc/apt/"' \
+  --customize-hook="$TEST_SRCDIR/$TEST_WORKSPACE/tests/outside/install_toolchain.sh" \
   --customize-hook="git clone --quiet '${tools%/*}' \"\$1/blixard\"" \
-  --customize-hook='chroot "$1" /blixard/tools/test //tests/raft/core:quorum_test | tee result' \
+  --customize-hook='chroot "$1" env PATH=/usr/local/bin:/usr/sbin:/usr/bin \
+    /blixard/tools/test //tests/raft/core:quorum_test | tee result' \
   bookworm /dev/null </dev/null
 grep -qE '^[1-9][0-9]* passed, 0 failed$' result

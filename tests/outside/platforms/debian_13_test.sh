@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# tools/demo, tools/package and tools/test in a Debian 13 root that starts with only git. Arguments go to tools/test.
+# tools/demo, tools/package and tools/test in a Debian 13 root that starts with only git and the toolchain.
+# Arguments go to tools/test.
 set -euo pipefail
 # shellcheck source=tests/outside/platforms/platform.sh
 . "$TEST_SRCDIR/$TEST_WORKSPACE/tests/outside/platforms/platform.sh"
@@ -13,7 +14,9 @@ if [ ! -d "$root" ]; then
   # In a hook, $1 is the new root.
   # shellcheck disable=SC2016
   mmdebstrap --variant=apt --include=git --quiet --dpkgopt=force-unsafe-io --format=directory \
-    --setup-hook='cp -r /etc/apt/apt.conf.d "$1/etc/apt/"' trixie "$root.partial" "$mirror" </dev/null
+    --setup-hook='cp -r /etc/apt/apt.conf.d "$1/etc/apt/"' \
+    --customize-hook="$TEST_SRCDIR/$TEST_WORKSPACE/tests/outside/install_toolchain.sh" \
+    trixie "$root.partial" "$mirror" </dev/null
   mv "$root.partial" "$root"
 fi
 cp /etc/{hosts,resolv.conf} "$root/etc"
@@ -22,7 +25,7 @@ clone_into "$root/blixard"
 # Mounts and processes end with their namespaces. The root is a mount point, as on a real host, or findmnt would find
 # no file system for its files.
 # shellcheck disable=SC2016
-in_clean_environment HOME=/root unshare --mount --pid --kill-child sh -ec '
+in_clean_environment HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin unshare --mount --pid --kill-child sh -ec '
   mount --bind "$0" "$0"
   cd "$0"
   mount -t proc proc proc

@@ -6,6 +6,10 @@ checkout=$(dirname "$(dirname "$(readlink -f "$TEST_SRCDIR/$TEST_WORKSPACE/tools
 cache=${BLIXARD_PLATFORM_CACHE:-$TEST_TMPDIR}
 mkdir -p "$cache/home"
 
+# The PATH of nested builds: the directories of the user's GCC and CMake, and then Debian's.
+clean_path=$(PATH=${BLIXARD_USER_PATH:-$PATH} command -v g++ cmake | xargs -d '\n' dirname | uniq | paste -sd:)
+clean_path+=:/usr/sbin:/usr/bin:/sbin:/bin
+
 fail() {
   echo "$1" >&2
   exit 1
@@ -32,6 +36,20 @@ debian_mirror() {
     fail "apt knows no Debian mirror; run apt-get update"
 }
 
+# private_apt RELEASE ARCHITECTURE DIRECTORY ARGUMENT...
+# Runs apt-get in DIRECTORY, as on a Debian RELEASE with nothing installed. Leaves this machine's apt state alone.
+private_apt() {
+  local apt=$3 mirror
+  local options=(-qq -o APT::Architecture="$2" -o APT::Architectures="$2" -o APT::Sandbox::User="$(id -un)"
+    -o Dir::Etc::sourcelist="$apt/sources.list" -o Dir::Etc::sourceparts="$apt/none" -o Debug::NoLocking=yes
+    -o Dir::State::lists="$apt/lists" -o Dir::State::status=/dev/null -o Dir::Cache="$apt")
+  mirror=$(debian_mirror)
+  mkdir -p "$apt"/{lists/partial,archives/partial,none}
+  echo "deb $mirror $1 main" >"$apt/sources.list"
+  apt-get "${options[@]}" update
+  env -C "$apt" apt-get "${options[@]}" "${@:4}"
+}
+
 # conda_environment DIRECTORY PACKAGE...   installs the packages from conda-forge, unless an earlier run did.
 conda_environment() {
   local prefix=$1
@@ -45,5 +63,5 @@ conda_environment() {
 
 # in_clean_environment [NAME=VALUE...] COMMAND...   hides the outer Bazel's variables from a nested one.
 in_clean_environment() {
-  env -i HOME="$cache/home" USER="$(id -un)" PATH=/usr/sbin:/usr/bin:/sbin:/bin "$@"
+  env -i HOME="$cache/home" USER="$(id -un)" PATH="$clean_path" "$@"
 }
