@@ -33,7 +33,7 @@ struct FoundingOptions {
 //
 // Call it for one replica only, and never as part of a normal start. `machine` has the wrappers and
 // options with which the replica will run. They are new, and only the innermost machine has loaded
-// the backup. Afterwards, it may start that replica.
+// the backup. Afterwards, a machine with a database may start that replica.
 //
 // The directory may have a log without entries, of any cluster. The last step commits the founding.
 // After a crash or an error before it, the replica has no group, and the call can be repeated.

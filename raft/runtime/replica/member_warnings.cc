@@ -35,8 +35,9 @@ void MemberWarnings::Tick() {
                      ? "has an empty data directory, but the cluster is already initialized, so it "
                        "neither votes nor replicates; restart it with its original data directory, "
                        "or remove it and add a replica with a new ID. If most voters have lost "
-                       "their data, run blixardctl wal recover-membership on a survivor. To form "
-                       "a new, empty cluster instead, give every replica a new data directory"
+                       "their data, stop the rest, and run blixardctl wal recover-membership only "
+                       "on the one with the longest log. To form a new, empty cluster instead, "
+                       "give every replica a new data directory"
                      : "lost acknowledged log entries and does not vote; remove it and add a "
                        "replica with a new ID");
   }
