@@ -124,6 +124,6 @@ expect 0 "" "$ctl" wal recover-membership survivor/wal --voters 1 --i-accept-dat
 start_replica survivor
 shows "web: recorded as stopped on a, found running" cluster problems
 expect 0 "running, unconfirmed" "$ctl" vm list
-expect 1 "web  *it is unconfirmed" "$ctl" cluster capacity
+expect 1 "it is unconfirmed since the restore" "$ctl" cluster capacity
 
 [ "$failures" -eq 0 ]
