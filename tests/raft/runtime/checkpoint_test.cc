@@ -10,7 +10,6 @@
 #include <fstream>
 #include <future>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -63,7 +62,8 @@ class CheckpointTest : public ::testing::Test {
 
   absl::Status Start(uint64_t id = 1) {
     Stop(id);
-    Process& process = processes_[id].emplace(databases_[id]);
+    processes_[id] = std::make_unique<Process>(databases_[id]);
+    Process& process = *processes_[id];
     config_.id = ReplicaId{id};
     config_.voters.assign(id == 1 ? 1 : 0, ReplicaId{1});
     auto started = ReplicaOnDisk::Start(
@@ -149,7 +149,7 @@ class CheckpointTest : public ::testing::Test {
                            .checkpoints = true};
   std::array<CounterDatabase, 4> databases_;
   CounterDatabase& database_ = databases_[1];
-  std::array<std::optional<Process>, 4> processes_;
+  std::array<std::unique_ptr<Process>, 4> processes_;
   ClientId client_{};
   uint64_t added_ = 0;
 };

@@ -109,7 +109,8 @@ class PausedLeader : public raft::OutcomeSink {
   OutcomeCode Commit(const lifecycle::Call& call, int pause_at = -1) {
     readings_until_pause_ = pause_at;
     memory::Buffer payload = memory::BufferPool::Default().Acquire(512 << 10).value();
-    planner_.Plan(++index_, {call.Encode({.client_id = 1, .sequence = index_.value})}, payload);
+    ++index_;
+    planner_.Plan(index_, {call.Encode({.client_id = 1, .sequence = index_.value})}, payload);
     machine_.Apply({.term = raft::Term{1}, .index = index_}, payload.view(), *this);
     return code_;
   }
