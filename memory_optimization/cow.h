@@ -19,7 +19,11 @@ class Cow {
   static Cow Borrowed(absl::string_view text) { return Cow(text); }
   static Cow Owned(std::string text) { return Cow(std::move(text)); }
 
-  Cow(const Cow&) = default;
+  // Not the default: if its copy constructor throws, libstdc++'s variant destroys an alternative
+  // that does not exist.
+  Cow(const Cow& other) : text_(other.view()) {
+    if (other.is_owned()) ToOwned();
+  }
   Cow& operator=(const Cow& other) { return *this = Cow(other); }
   Cow(Cow&& other) noexcept : text_(std::exchange(other.text_, absl::string_view())) {}
   Cow& operator=(Cow&& other) noexcept {
