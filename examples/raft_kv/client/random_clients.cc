@@ -123,11 +123,12 @@ class RandomClient {
 
   void Remember(const Request& request, const Reply& reply) {
     Value& seen = seen_[request.key()];
-    seen.reset();
     if (request.kind() == Request::WRITE) {
       seen = request.value();
     } else if (reply.has_result()) {
       seen = reply.result();
+    } else {
+      seen.reset();
     }
   }
 
