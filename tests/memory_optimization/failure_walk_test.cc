@@ -21,7 +21,11 @@ struct Names {
   size_t promised = 0;
 };
 
-std::unique_ptr<std::string> LongName() { return std::make_unique<std::string>(100, 'x'); }
+std::unique_ptr<std::string> LongName() {
+  auto name = std::make_unique<std::string>(100, 'x');
+  asm volatile("" : : "r"(name.get()) : "memory");  // g++ would elide an unused name's allocations
+  return name;
+}
 
 void BooksBalance(Names& names) { EXPECT_EQ(names.all.size(), names.promised); }
 
