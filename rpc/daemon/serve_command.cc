@@ -54,8 +54,8 @@ int Usage(const absl::Status& wrong) {
   return 2;
 }
 
-// Applies the settings that were read anew, and logs which of those that differ from `at_start`
-// need a restart. If any is invalid, nothing changes.
+// Applies the reloaded settings, and logs each change since `at_start` that needs a restart. If any
+// setting is invalid, nothing changes.
 void ReloadSettings(const absl::StatusOr<Settings>& settings, const Settings& at_start,
                     EmbeddedService& service) {
   constexpr std::array<absl::string_view, 4> kReloadable = {

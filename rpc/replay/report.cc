@@ -260,7 +260,7 @@ absl::Status WriteReport(const Report& report, const std::string& directory) {
   if (error) {
     return absl::ErrnoToStatus(error.value(), absl::StrCat("create directory ", directory));
   }
-  // Beside and renamed: whoever looks meanwhile sees the old page or the new one.
+  // The rename is atomic, so a reader sees either the old page or the new one.
   const std::string path = absl::StrCat(directory, "/index.html");
   const std::string beside = absl::StrCat(path, ".new");
   absl::Status status = WriteFile(beside, RenderReport(report));
