@@ -159,6 +159,7 @@ OPERATIONS_MUTANTS = [
         "lifecycle/controllers:evacuation.cc",
         "ClaimOf(editor, guest).demand),",
         "BUG ? Demand{.resources = {.vcpu_milli = 9000 - guest.vm.resources.vcpu_milli, .memory_mib = 1}} : ClaimOf(editor, guest).demand),",
+        test = "RankingTest.RateLimitGoesToTheLargestVmOfOnePriority",
     ),
 
     # What fences, drains and rollouts check first.

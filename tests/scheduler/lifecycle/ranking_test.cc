@@ -49,6 +49,19 @@ TEST_F(RankingTest, RateLimitGoesToTheHighestPriority) {
   EXPECT_EQ(UsedVcpus("c"), 2U);
 }
 
+TEST_F(RankingTest, RateLimitGoesToTheLargestVmOfOnePriority) {
+  Do(Configure([](stored::Settings& settings) { settings.set_recoveries_per_minute(1); }));
+  AddNodes("ab");
+  Do(Submit("small", {.vcpus = 1, .node = "a"}));
+  Do(Submit("large", {.vcpus = 4, .node = "a"}));
+  Do(Submit("medium", {.vcpus = 2, .node = "a"}));
+  Do(Fence("a", 0));
+  for (const char* next : {"large", "medium", "small"}) {
+    EXPECT_EQ(NodeOf(next), "b");
+    Wait(61);
+  }
+}
+
 TEST_F(RankingTest, CapacityGoesToRecoveryThenDrainThenQueue) {
   AddNodes("ab");
   Do(Submit("drained", {.vcpus = 8, .node = "a", .priority = 1}));
