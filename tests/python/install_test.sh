@@ -19,17 +19,20 @@ python=$TEST_TMPDIR/venv/bin/python
 mkdir "$TEST_TMPDIR/bin"
 ln -s "$(command -v git)" "$TEST_TMPDIR/bin"
 offline_pip() { PATH=$TEST_TMPDIR/bin "$python" -m pip "$@" --quiet --no-index --no-build-isolation --no-cache-dir; }
-run_tests() { "$python" -B -m unittest discover --start-directory tests/python --pattern '*_test.py' "$@"; }
+run_tests() { "$python" -B -m unittest discover --start-directory tests/python "$@"; }
 
 clone_into "$TEST_TMPDIR/clone"
 offline_pip install "git+file://$TEST_TMPDIR/clone#subdirectory=python"
-run_tests -k examples_in_the_manual
+run_tests --pattern '*_test.py' -k examples_in_the_manual
 "$python" -m pip uninstall --quiet --yes blixard
 
 offline_pip wheel --no-deps --wheel-dir "$TEST_TMPDIR" "$TEST_TMPDIR/clone/python"
 rm -rf "$TEST_TMPDIR/clone"
 offline_pip install "$TEST_TMPDIR"/blixard-*.whl
-run_tests
+# A process for each module, because some of them restart theirs in a private network.
+status=0
+for module in tests/python/*_test.py; do run_tests --pattern "${module##*/}" || status=1; done
+[ "$status" -eq 0 ] || fail "the tests above failed"
 "$python" -m mypy --strict --cache-dir=/dev/null tests/python/typed_usage.py
 if [ "$1" = current ]; then
   "$python" -m mypy --strict --cache-dir=/dev/null --ignore-missing-imports --package blixard
