@@ -223,8 +223,10 @@ class Scenario:
         shown = self.ctl("vm get web --output=json") + self.ctl("vm list --output=json")
         for name in "web", "job":
             expect("released" in self.ctl(f"vm delete {name} --await --max-seconds=120"), f"{name} kept its disks")
-        left = os.listdir(self.shared / "vms")
-        expect(left == ["images"], f"left behind: {left}")
+        left = sorted(os.listdir(self.shared / "vms"))
+        expect(left == ["base", "images"], f"left behind: {left}")
+        copies = os.listdir(self.shared / "vms/base")
+        expect(len(copies) == 1, f"want one copy of the image for both VMs, got {copies}")
         logs = "".join(log.read_text(errors="replace") for log in self.directory.glob("*.log"))
         expect("SubmitGuests" in logs and "user_data" not in logs.replace("has_user_data", ""), "see the audit log")
         expect("correct horse" not in shown + logs, "the user data is shown")
