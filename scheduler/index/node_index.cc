@@ -2,6 +2,7 @@
 
 #include <cmath>
 
+#include "absl/strings/numbers.h"
 #include "absl/types/span.h"
 #include "scheduler/model/policies.h"
 
