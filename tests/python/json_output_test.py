@@ -9,7 +9,8 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
+from google.protobuf import descriptor_pb2, json_format, message_factory
+from google.protobuf.message import Message
 
 from cluster import ClusterTest
 
@@ -56,28 +57,24 @@ def read_table() -> dict[str, list[str]]:
     return table
 
 
-def load_messages() -> descriptor_pool.DescriptorPool:
-    pool = descriptor_pool.DescriptorPool()
+def load_messages() -> dict[str, type[Message]]:
     with tempfile.NamedTemporaryFile() as output:
         subprocess.run(["protoc", "--include_imports", "-o", output.name, "rpc/proto/operations.proto",
                         "rpc/proto/output.proto"], check=True)
-        for file in descriptor_pb2.FileDescriptorSet.FromString(output.read()).file:
-            pool.Add(file)
-    return pool
+        return message_factory.GetMessages(descriptor_pb2.FileDescriptorSet.FromString(output.read()).file)
 
 
 class JsonOutputTest(ClusterTest):
     def setUp(self) -> None:
         self.table = read_table()
-        self.pool = load_messages()
+        self.messages = load_messages()
 
     def check(self, document: dict[str, Any], name: str) -> None:
         """The document has no unknown key, and every key that is always printed."""
         if name == "{}":
             return self.assertEqual(document, {})
-        descriptor = self.pool.FindMessageTypeByName("blixard.v1." + name)
-        json_format.ParseDict(document, message_factory.MessageFactory(self.pool).GetPrototype(descriptor)())
-        self.assertLessEqual({field.name for field in descriptor.fields if not field.has_presence}, set(document))
+        fields = json_format.ParseDict(document, self.messages["blixard.v1." + name]()).DESCRIPTOR.fields
+        self.assertLessEqual({field.name for field in fields if not field.has_presence}, set(document))
 
     def run_json(self, line: str) -> list[dict[str, Any]]:
         done = subprocess.run([os.environ["BLIXARDCTL"], "--output", "json", *shlex.split(line)],
@@ -99,7 +96,7 @@ class JsonOutputTest(ClusterTest):
     def test_named_commands_and_messages_exist(self) -> None:
         self.assertLessEqual(set(self.table), COMMANDS)
         for name in set(re.findall(MESSAGE, SECTION)) - {"{}"}:
-            self.pool.FindMessageTypeByName("blixard.v1." + name)
+            self.assertIn("blixard.v1." + name, self.messages)
 
     def test_commands_print_their_messages(self) -> None:
         self.start(1)
