@@ -38,6 +38,7 @@ std::string Framed(absl::string_view message, char compressed_flag) {
 
 RawClient::RawClient(const std::string& address)
     : socket_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+  CHECK(socket_.fd() >= 0) << std::strerror(errno);
   const SocketAddress target = FindAddresses(address, AI_NUMERICHOST)->front();
   PCHECK(connect(socket_.fd(), target.get(), target.length) == 0);
   const timeval timeout = {.tv_sec = 30, .tv_usec = 0};
