@@ -47,7 +47,6 @@ class PageTest(ClusterTest):
                                     BLIXARD_TLS_KEY=f"{self.files}/client.key")
         else:
             self.start(replicas)
-        eventually(lambda: self.client.get_feature_level() >= 6)
         self.environment["BLIXARD_ENDPOINTS"] = ",".join(self.addresses)
         # What the page writes for values that differ between runs, in commands and in their output.
         self.aliases = {f"10.0.0.{i}:7000": address for i, address in enumerate(self.addresses, 1)}

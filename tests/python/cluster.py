@@ -12,8 +12,8 @@ from pathlib import Path
 import grpc
 
 import blixard
-from blixard._field_levels import OLDEST_CLUSTER_LEVEL
 
+NEWEST_LEVEL = 9
 SMALL = {"vcpu_milli": 1000, "memory_mib": 1024}
 LARGE = {"vcpu_milli": 64_000, "memory_mib": 65_536}
 TINY = {"vcpu_milli": 1, "memory_mib": 1}
@@ -57,7 +57,8 @@ class ClusterTest(unittest.TestCase):
                 f"--shutdown-delay-ms={self.shutdown_delay_ms}", *peers, *flags], stderr=log))
             self.addCleanup(self.replicas[address].kill)
         self.client = self.connect(**credentials)
-        eventually(lambda: self.client.get_feature_level() >= OLDEST_CLUSTER_LEVEL)
+        # A replica that a test stopped any earlier would keep the cluster at a lower level.
+        eventually(lambda: self.client.get_feature_level() == NEWEST_LEVEL)
         eventually(lambda: self.client.list_vms().applied_index > 0)  # the leader records the level in the state
 
     def start_with_tls(self, *flags):
