@@ -238,7 +238,7 @@ std::vector<std::string> Warnings(const MembershipRecovery& recovery) {
       "succeeded.",
       absl::StrCat("Replica ", static_cast<uint64_t>(recovery.replica),
                    " must be the survivor with the highest last term and index, of its log "
-                   "(compare with: blixardctl wal verify) or of its newest snapshot, and the only "
+                   "(compare with: blixardctl wal inspect) or of its newest snapshot, and the only "
                    "one on which this is run."),
       absl::StrCat("Never start the ", lost,
                    " on their old data again: they would form a separate cluster (split brain).")};

@@ -36,8 +36,9 @@ void MemberWarnings::Tick() {
                        "neither votes nor replicates; restart it with its original data directory, "
                        "or remove it and add a replica with a new ID. If most voters have lost "
                        "their data, stop the rest, and run blixardctl wal recover-membership only "
-                       "on the one with the highest term, then index, in its log or snapshot. To "
-                       "form a new, empty cluster instead, give every replica a new data directory"
+                       "on the one with the highest last term, then index, in its log or snapshot. "
+                       "To form a new, empty cluster instead, give every replica a new data "
+                       "directory"
                      : "lost acknowledged log entries and does not vote; remove it and add a "
                        "replica with a new ID");
   }

@@ -336,7 +336,7 @@ TEST_F(ReplicaOnDiskTest, VoterOnAnEmptyDiskIsLoggedByBothSidesAndRefusesReads) 
   network_.Disconnect(ReplicaId{3});
   start(3, ReplicaId{3});
   for (const char* line : {"replica 3 of cluster 1 has an empty data directory",
-                           "on the one with the highest term, then index",
+                           "on the one with the highest last term, then index",
                            "replica 3 of cluster 1 lost acknowledged log entries"})
     ReplicaGroup::Await([&] { return lines.text().find(line) != std::string::npos; }, line);
   EXPECT_EQ(AwaitReadable(members[3]->replica(), absl::Seconds(30)).code(),

@@ -92,6 +92,7 @@ TEST_F(MembershipRecoveryTest, SurvivorOfThreeBecomesTheOnlyVoter) {
   EXPECT_EQ(Applied(), recovery->after);
   const std::vector<std::string> warnings = Warnings(*recovery);
   EXPECT_THAT(warnings, Contains(HasSubstr("(1,3)")));
+  EXPECT_THAT(warnings, Contains(HasSubstr("blixardctl wal inspect")));  // it shows the last term
   EXPECT_THAT(warnings, Contains(HasSubstr("1 entries at the end of the log")));
 }
 
