@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 from bench_docs import BLOCK, PAGES, RESULTS, update
 from bench_report.charts import Chart, draw
 from bench_report.results import Result, Run, parse_runs
-from bench_report.selection import CHARTS, TABLES
+from bench_report.selection import CHARTS, SLOWEST, TABLES
 from bench_report.tables import Bound, Measured, Published, Row, table
 from bench_report.units import number, quantity
 
@@ -58,6 +58,12 @@ class FormatTest(unittest.TestCase):
 
     def test_compares_with_a_published_result(self) -> None:
         self.assertIn("| P: 1 µs | 1.50 |", first_row(Row("A", "a", Published("P", 1000)), result("a")))
+
+    def test_finds_the_slowest_workload_without_a_plugin(self) -> None:
+        results = [result(f"remove + place, {name}") for name in ("a", "b", "custom_score")]
+        results[1]["value"] = 1800
+        results[2]["value"] = 1900
+        self.assertIn("| 1.80 µs |", first_row(SLOWEST, *results))
 
     def test_names_only_the_runs_of_its_rows(self) -> None:
         runs = [Run(name * 3, machine, [result(name)]) for name, machine in zip("abcd", "mmnn")]

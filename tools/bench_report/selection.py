@@ -7,7 +7,7 @@ alternative. Keep the rows that Blixard loses. The versions in the labels are th
 from dataclasses import replace
 
 from .charts import Chart
-from .results import Run, find, find_suffixes
+from .results import Result, Run, find, find_suffixes
 from .tables import Bound, Measured, Published, Row
 
 ETCD = Measured("etcd 3.4", "etcd put")
@@ -23,9 +23,26 @@ LRU_HITS = Measured("LRU", "LRU")
 MIMALLOC = Measured("mimalloc 2.0", "mimalloc")
 UNPOOLED = Measured("without pools", "naive, counted")
 
+PLACEMENT_PREFIX = "remove + place, "
+PLUGIN_WORKLOADS = ("custom_score", "cached_plugin", "cached_plugin_distinct")
+
+
+def built_in_times(runs: list[Run]) -> dict[str, float]:
+    return {name: find(runs, PLACEMENT_PREFIX + name)[1]["value"]
+            for name in find_suffixes(runs, PLACEMENT_PREFIX) if name not in PLUGIN_WORKLOADS}
+
+
+class SlowestWorkload(Row):
+    """Its subject is completed with the name of the built-in workload that took longest."""
+
+    def find(self, runs: list[Run]) -> tuple[Run, Result]:
+        times = built_in_times(runs)
+        return find(runs, self.subject + max(times, key=lambda name: times[name]))
+
+
 CREATE = Row("Create a VM, 64 calls in flight", "CreateVm, 64 in flight", ETCD)
 PLACE = Row("Remove and place a VM, 100,000 mixed nodes", "remove + place, hosts_azure_zones")
-SLOWEST = Row("The slowest built-in workload", "remove + place, one_zone_worst_fit")
+SLOWEST = SlowestWorkload("The slowest built-in workload", PLACEMENT_PREFIX)
 HUAWEI = Row("VMs placed, of 4,998 in Huawei's trace C1", "VMs placed, Huawei C1", BEST_FIT)
 COMMITS = [
     Row("Raft commits over TCP, 1 in flight", "Raft commits, TCP, 1 in flight", C_RAFT),
@@ -150,8 +167,6 @@ TABLES = {
     "allocations": ALLOCATIONS,
 }
 
-PLUGIN_WORKLOADS = ("custom_score", "cached_plugin", "cached_plugin_distinct")
-
 
 def both_sides(runs: list[Run], subject: str, baseline: Measured) -> list[float]:
     _, result = find(runs, subject, baseline.peer)
@@ -161,9 +176,7 @@ def both_sides(runs: list[Run], subject: str, baseline: Measured) -> list[float]
 
 
 def placement_chart(runs: list[Run]) -> Chart:
-    prefix = "remove + place, "
-    times = {name: [find(runs, prefix + name)[1]["value"]]
-             for name in find_suffixes(runs, prefix) if name not in PLUGIN_WORKLOADS}
+    times = {name: [time] for name, time in built_in_times(runs).items()}
     return Chart("Remove and place a VM among 100,000 nodes, by workload (lower is better)", "us",
                  dict(sorted(times.items(), key=lambda item: item[1])))
 
