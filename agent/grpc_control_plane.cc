@@ -234,16 +234,13 @@ class GrpcSession final : public Session {
       load_interval_seconds_ = response->load_interval_seconds();
     } while (response->unchanged());
     // Such a cluster drops parts of the reports. Heartbeats go on, so that the host is not fenced.
-    if (!response->records_low_space()) {
+    if (!response->records_file_systems()) {
       was_level_too_low_ = true;
       return absl::UnavailableError(
           absl::StrCat("the agent needs feature level ", rpc::kOldestClusterLevel,
                        ", and changes no guest until then; finish upgrading every replica"));
     }
-    has_dropped_file_systems_ |= !response->records_file_systems();
-    const bool is_upgraded =
-        was_level_too_low_ || (has_dropped_file_systems_ && response->records_file_systems());
-    if (response->join_again() || is_upgraded)
+    if (response->join_again() || was_level_too_low_)
       return absl::FailedPreconditionError(
           "the cluster needs a new report after an upgrade or a restore; joining again");
     version_ = response->version();
@@ -329,7 +326,6 @@ class GrpcSession final : public Session {
   bool owes_report_ = false;
   uint64_t sequence_ = 0;
   bool was_level_too_low_ = false;
-  bool has_dropped_file_systems_ = false;  // the cluster, from this session's reports
   std::atomic<uint32_t> load_interval_seconds_ = 0;
   std::atomic<uint64_t> leader_term_ = 0;
 };

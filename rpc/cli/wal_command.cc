@@ -146,10 +146,8 @@ v1::MembershipRecovery Describe(const std::string& directory,
   described.set_entries_made_committed(static_cast<double>(recovery.made_committed));
   for (const std::string& warning : raft::Warnings(recovery)) described.add_warnings(warning);
   described.add_warnings(
-      "A blixardd cluster of feature level 9 now leaves the guests that differ from its records "
-      "alone; start this replica, and see blixardctl cluster problems. Below that level, keep "
-      "agents, clients and the fence command away, and finish with blixardctl backup save and "
-      "backup restore, or agents undo the lost writes.");
+      "A blixardd cluster now leaves the guests that differ from its records alone; start this "
+      "replica, and see blixardctl cluster problems.");
   return described;
 }
 
@@ -211,9 +209,8 @@ void AddRecovery(CLI::App* wal, CommandContext& context) {
       "Writes stored only on the lost replicas are discarded, and those replicas must never "
       "restart. Run this on one replica only: the survivor with the highest last term and index in "
       "its log or latest snapshot. Then start it and the other survivors in --voters, settle "
-      "the differences that blixardctl cluster problems lists, and add new replicas. Below feature "
-      "level 9, keep the agents away instead, save a backup, and restore that. An interrupted run "
-      "is safe to repeat.\n\n"
+      "the differences that blixardctl cluster problems lists, and add new replicas. An "
+      "interrupted run is safe to repeat.\n\n"
       "Example (replica 1 is the only survivor):\n"
       "  blixardctl wal recover-membership data/1/wal --snapshots data/1/snapshots \\\n"
       "    --voters 1 --i-accept-data-loss\n\n"

@@ -14,7 +14,7 @@
 namespace blixard::rpc {
 
 // The lowest feature level of a cluster that the clients write to.
-inline constexpr uint32_t kOldestClusterLevel = 8;
+inline constexpr uint32_t kOldestClusterLevel = 9;
 
 namespace internal {
 

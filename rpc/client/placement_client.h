@@ -75,7 +75,7 @@ struct ClientCounters {
 // call_timeout, then kDeadlineExceeded says that the outcome is unknown, or that nothing was done:
 // every attempt was refused, or found nobody to talk to.
 //
-// A write is sent only to a cluster of feature level 8 or above, and a field only to a cluster that
+// A write is sent only to a cluster of feature level 9 or above, and a field only to a cluster that
 // knows it. The error names the level, or says to upgrade the replicas.
 //
 // Methods with a callback return at once. A client's callbacks run on a thread of its own, one at a

@@ -144,7 +144,6 @@ absl::Status CheckRaftAddresses(const Options& options) {
       "raft-listen: ", listen, " uses the port of the gRPC or HTTP service; choose another port"));
 }
 
-// packaging/preinst predicts this rule.
 absl::Status CheckPlaintextListeners(const Options& options) {
   if (options.tls.mode != TlsMode::kOff || options.trusted_network) return absl::OkStatus();
   for (const std::string& address :

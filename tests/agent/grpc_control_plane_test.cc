@@ -53,7 +53,8 @@ class LeveledReplica final : public grpc::CallbackGenericService {
     if (!method.ends_with("/ListAssignments")) return "";
     v1::ListAssignmentsResponse response;
     response.set_version(level);
-    response.set_records_low_space(level >= rpc::kOldestClusterLevel);
+    // As a replica of 0.8.0 does.
+    response.set_records_low_space(level >= 8);
     response.set_records_file_systems(level >= 9);
     response.add_assignments()->mutable_vm()->set_vm_id(1);
     return response.SerializeAsString();
@@ -108,19 +109,6 @@ TEST_F(GrpcControlPlaneTest, StaysAliveInAnOlderClusterAndJoinsAgainAfterItsUpgr
   const auto late = control_plane.Join({});
   ASSERT_TRUE(late.ok()) << late.status();
   EXPECT_EQ((*late)->AwaitAssignments().value().size(), 1U);
-}
-
-TEST_F(GrpcControlPlaneTest, JoinsAgainOnceTheClusterRecordsFileSystems) {
-  replica_.level = 8;
-  const auto client = Connect(absl::Minutes(1));
-  GrpcControlPlane control_plane(*client, {.name = "a"});
-  const auto early = control_plane.Join({}).value();
-  for (int i = 0; i < 2; ++i) EXPECT_TRUE(early->AwaitAssignments().ok());
-
-  replica_.level = 9;
-  EXPECT_TRUE(absl::IsFailedPrecondition(early->AwaitAssignments().status()));
-  const auto late = control_plane.Join({}).value();
-  for (int i = 0; i < 2; ++i) EXPECT_TRUE(late->AwaitAssignments().ok());
 }
 
 }  // namespace

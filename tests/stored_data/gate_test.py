@@ -29,11 +29,12 @@ class GateTest(StoredClusterTest):
                       and b"LEVEL_TOO_LOW" in dict(error.trailing_metadata())["grpc-status-details-bin"])
         return error.details() if is_refused else ""
 
-    def records_low_space(self) -> bool:
-        """An agent reports its status again when this turns true."""
+    def listing_flags(self) -> set[bool]:
+        """Agents change no guest until their flag is true. Those of the previous release read the first one."""
         node = next(key.split()[1].split("/")[0] for key in self.expected.objects if key.startswith("assignment "))
         incarnation = self.call_until_answered(v1.GetNodeRequest(name=node)).node.status.incarnation
-        return self.call_until_answered(v1.ListAssignmentsRequest(node=node, incarnation=incarnation)).records_low_space
+        listing = self.call_until_answered(v1.ListAssignmentsRequest(node=node, incarnation=incarnation))
+        return {listing.records_low_space, listing.records_file_systems}
 
     def assert_waits(self, holder: str, step: str) -> None:
         self.assert_contents()
@@ -74,44 +75,29 @@ class GateTest(StoredClusterTest):
         self.assert_is_upgraded_without_a_client(index_before)
 
     def test_hold_level_keeps_older_data_unchanged(self) -> None:
-        self.unpack("0.6.0", "log")
+        self.unpack("0.7.0", "log")
         self.start_replicas("--hold-level")
         self.assert_waits("sets --hold-level", "restart it without the flag")
-        self.assertFalse(self.records_low_space())
+        self.assertEqual(self.listing_flags(), {False})
         index_before = self.await_agreement().state_index
         self.kill_replicas()
         self.start_replicas()
         self.assert_is_upgraded_without_a_client(index_before)
-        self.assertTrue(self.records_low_space())
+        self.assertEqual(self.listing_flags(), {True})
 
-    def test_new_cluster_starts_at_level_8_while_its_level_is_held(self) -> None:
+    def test_new_cluster_starts_at_level_9_while_its_level_is_held(self) -> None:
         self.prepare(Expected("new", [1, 2, 3], {}))
         self.start_replicas("--hold-level")
         self.await_agreement()
         self.stop_replica(3)
         self.call_until_answered(LABELLED_NODE)
         self.ctl("node set later --label zone=a")
-        self.assertIn("stays at feature level 8 instead of 9", self.ctl("cluster members"))
+        self.assertEqual(self.client.get_feature_level(), 9)
         self.assertFalse(any(status.awaits_upgrade for status in self.statuses().values()))
-
-    def test_agents_learn_of_level_9_without_a_write(self) -> None:
-        self.prepare(Expected("new", [1, 2, 3], {}))
-        self.start_replicas("--hold-level")
-        self.call_until_answered(LABELLED_NODE)
-        self.ctl("cluster settings --lease-seconds 86400")  # its expiry would be a write
-        incarnation = self.call_until_answered(v1.JoinNodeRequest(node="later")).incarnation
-        listing = v1.ListAssignmentsRequest(node="later", incarnation=incarnation)
-        self.await_agreement()
-        self.assertFalse(self.call_until_answered(listing).records_file_systems)
-        for id in self.running():
-            self.stop_replica(id)
-            self.start_replicas(ids=[id])
-            self.await_agreement()
-        eventually(lambda: self.call_until_answered(listing).records_file_systems)
 
     def test_restore_upgrades_a_backup_offline(self) -> None:
         report = self.restore("0.1.0", "snapshot", "--output json")
-        self.assertEqual(json.loads(report)["feature_level"], 8)
+        self.assertEqual(json.loads(report)["feature_level"], 9)
         self.start_replicas("--hold-level")
         self.assert_contents()
         self.call_until_answered(LABELLED_NODE)

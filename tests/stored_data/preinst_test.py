@@ -6,13 +6,9 @@ import tempfile
 from pathlib import Path
 
 from cluster import eventually, issue
-from open_port_test import CLOSED, HOSTS, LOCAL, OPEN
-from private_network import enter_private_network
 from stored_cluster import StoredClusterTest
 
-
-def setUpModule() -> None:
-    enter_private_network().hosts.write_text(HOSTS)
+LOCAL = 'peer = ["1=127.0.0.1:7000"]\n'
 
 
 class PreinstTest(StoredClusterTest):
@@ -56,15 +52,9 @@ class PreinstTest(StoredClusterTest):
         return {"tls-ca": "replica-ca.pem", "tls-peer-ca": "replica-ca.pem", "tls-cert": "replica.pem",
                 "tls-key": "replica.key"}
 
-    def test_refuses_what_the_new_replica_would_refuse_and_prints_a_cure_that_works(self) -> None:
-        for lines in OPEN:
-            with self.subTest(lines):
-                self.assertIn('\n  tls = "off"\n', self.upgrade(lines))
-                self.assertEqual(self.upgrade(lines + '  tls = "off"'), "")
-
     def test_accepts_loopback_and_tls(self) -> None:
         tls = 'tls = "only"\n' + "".join(f'{name} = "{file}"\n' for name, file in self.enable_tls().items())
-        for lines in *CLOSED, OPEN[0] + tls:
+        for lines in LOCAL, LOCAL + tls:
             with self.subTest(lines):
                 self.assertEqual(self.upgrade(lines), "")
 
@@ -77,12 +67,12 @@ class PreinstTest(StoredClusterTest):
         self.assertIn(f"{self.config}:4: unknown setting", self.upgrade(LOCAL + "colour = 1"))
 
     def test_first_installation_checks_nothing(self) -> None:
-        self.config.write_text(OPEN[0])
+        self.config.write_text("colour = 1")
         self.assertEqual(self.dpkg("--install", self.work / "2.deb").returncode, 0)
 
-    def test_hold_level_is_refused_only_in_a_running_cluster_below_level_8(self) -> None:
+    def test_hold_level_is_refused_only_in_a_running_cluster_below_level_9(self) -> None:
         files = self.enable_tls()
-        self.unpack("0.6.0", "snapshot")
+        self.unpack("0.7.0", "snapshot")
         peers = "peer = " + str([f"{id}={address}" for id, address in self.address.items()]).replace("'", '"') + "\n"
         held = peers + "hold-level = true\n"
         secured = held + 'tls = "only"\n' + "".join(f'{name} = "{file}"\n' for name, file in files.items())
@@ -94,10 +84,10 @@ class PreinstTest(StoredClusterTest):
         self.kill_replicas()
 
         self.start_replicas("--hold-level")
-        eventually(lambda: "feature level 7" in self.upgrade(held))
+        eventually(lambda: "feature level 8" in self.upgrade(held))
         self.assertEqual(self.upgrade(peers), "")
         self.kill_replicas()
 
         self.start_replicas()
-        eventually(lambda: self.client.get_feature_level() >= 8)
+        eventually(lambda: self.client.get_feature_level() >= 9)
         self.assertEqual(self.upgrade(held), "")

@@ -164,7 +164,6 @@ absl::StatusOr<v1::Node> ToApi(const Node& node) {
   if (node.has_vcpu() || node.has_memory() || size.has_disk())
     *result.mutable_capacity() = in.Resources(size);
   if (node.has_reserved()) *traits.mutable_reserved() = in.Resources(node.reserved(), "reserved.");
-  // A replica of 0.7.0 keeps the owner label of a new node only if all three ratios are set.
   const Node::Ratios& ratios = node.overcommit();
   traits.mutable_overcommit()->set_vcpu(
       in.Ratio("overcommit.vcpu", ratios.has_vcpu(), ratios.vcpu()));

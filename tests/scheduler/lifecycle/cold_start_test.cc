@@ -17,7 +17,7 @@ using testing::IsEmpty;
 
 class ColdStartTest : public LifecycleTest {
  protected:
-  explicit ColdStartTest(uint32_t level = kNewestLevel) : LifecycleTest({}, level) {
+  ColdStartTest() {
     AddHostsWithTemplate("ab");
     Boot("first", {.node = "a", .template_name = "t"});
   }
@@ -212,20 +212,6 @@ TEST_F(ColdStartTest, AgentFromBeforeARestoreHasNoEvidence) {
     Wait(20);
     EXPECT_EQ(base(), restored);
   }
-}
-
-class ColdStartAtLevel8Test : public ColdStartTest {
- protected:
-  ColdStartAtLevel8Test() : ColdStartTest(8) {}
-};
-
-TEST_F(ColdStartAtLevel8Test, NoNewRecordIsWritten) {
-  Define("a", LoseStoppedVm(), owner_id());
-  StartCold(copy_);
-  Wait(20);
-  EXPECT_FALSE(table().cluster().has_cold_start());
-  EXPECT_EQ(base(), 0U);
-  EXPECT_THAT(hosts.HostsOf("first"), ElementsAre("a"));
 }
 
 }  // namespace

@@ -20,8 +20,8 @@ class LifecycleTest : public testing::Test, public WithHosts, public TestCluster
  protected:
   static constexpr int kLease = 40;
 
-  explicit LifecycleTest(TransitionChecks transitions = {}, uint32_t level = kNewestLevel)
-      : TestCluster(hosts, "", std::move(transitions), level) {}
+  explicit LifecycleTest(TransitionChecks transitions = {})
+      : TestCluster(hosts, "", std::move(transitions)) {}
 
   // One node for each letter. Owners manage the first kind, and agents the second.
   void AddNodes(const std::string& letters, uint32_t vcpus = 8) {

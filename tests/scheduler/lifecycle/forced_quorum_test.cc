@@ -1,5 +1,5 @@
-// After a forced quorum, no ID or generation of the lost history is used again. From level 9, the
-// cluster also holds.
+// After a forced quorum, no ID or generation of the lost history is used again, and the cluster
+// holds.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -14,7 +14,7 @@ namespace {
 
 class ForcedQuorumTest : public LifecycleTest {
  protected:
-  explicit ForcedQuorumTest(uint32_t level = kNewestLevel) : LifecycleTest({}, level) {
+  ForcedQuorumTest() {
     AddHostsWithTemplate("abc");
     Boot("db", {.node = "a", .template_name = "t"});
   }
@@ -26,11 +26,6 @@ class ForcedQuorumTest : public LifecycleTest {
         static_cast<uint64_t>(state().ledger().fleet().registration(IdOf(node))));
     return join;
   }
-};
-
-class ForcedQuorumAtLevel8Test : public ForcedQuorumTest {
- protected:
-  ForcedQuorumAtLevel8Test() : ForcedQuorumTest(8) {}
 };
 
 TEST_F(ForcedQuorumTest, LostStartsAndStopsAreNotUndone) {
@@ -96,23 +91,6 @@ TEST_F(ForcedQuorumTest, IdleClusterSkipsOnceAndKeepsItsGuests) {
   EXPECT_EQ(Status("db").generation, generation);
   ExpectRunsOnlyOn("db", "a");
   EXPECT_EQ(hosts.starts("db"), 1);
-}
-
-TEST_F(ForcedQuorumAtLevel8Test, DrainRecoveryAndDeletionContinue) {
-  Boot("web", {.node = "b", .template_name = "t"});
-  Boot("old", {.node = "c", .template_name = "t"});
-  const uint64_t drain = Do(calls::Drain("b"));
-  Do(calls::Delete("old"));
-  const uint64_t recovery = PowerOffAndFence("a");
-  ForceQuorum(Snapshot());
-  Do(calls::Relabel("db"));
-  for (const Assignment& each : ListAssignments(state(), IdOf("c")))
-    EXPECT_GE(each.generation, table().cluster().generation_base()) << each.vm.name.view();
-  Wait(2 * kLease);
-  for (const uint64_t id : {drain, recovery})
-    EXPECT_EQ(Op(id).state(), stored::Operation::SUCCEEDED);
-  EXPECT_TRUE(Node("a").fenced());
-  EXPECT_THAT(hosts.releases("old"), testing::ElementsAre("c"));
 }
 
 TEST_F(ForcedQuorumTest, GuestSurvivesTheLossOfItsTransfer) {

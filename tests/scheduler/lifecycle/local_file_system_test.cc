@@ -157,22 +157,5 @@ TEST_F(LocalFileSystemTest, PreemptionFollowsThePoolsOfItsNode) {
   Do(Preempt());
 }
 
-class LocalFileSystemUpgradeTest : public LifecycleTest {
- protected:
-  LocalFileSystemUpgradeTest() : LifecycleTest({}, /*level=*/8) {}
-};
-
-TEST_F(LocalFileSystemUpgradeTest, Level8RecordsNeitherItNorAKill) {
-  AddHostsWithTemplate("a");
-  Boot("db", {.template_name = "t"});
-  const uint64_t id = VmIdOf("db");
-  hosts["a"].details[id].set_on_local_file_system(true);
-  hosts["a"].details[id].set_killed(true);
-  Do(calls::Stop("db"));
-  Wait(5);
-  EXPECT_FALSE(table().disks(id).on_local_file_system());
-  EXPECT_FALSE(table().vm(id).killed());
-}
-
 }  // namespace
 }  // namespace blixard::scheduler::lifecycle

@@ -15,14 +15,14 @@
 namespace blixard::scheduler::lifecycle {
 
 TestCluster::TestCluster(SimulatedHosts& hosts, const std::string& snapshot,
-                         TransitionChecks transitions, uint32_t level)
+                         TransitionChecks transitions)
     : hosts_(hosts),
       planner_(
           machine_,
           {.clock = [this] { return now_; },
            .transitions = std::move(transitions),
            .unix_ms = [this] { return now_.time_since_epoch() / std::chrono::milliseconds(1); }}) {
-  machine_.SetLevel({.raft = 1, .state_machine = level});
+  machine_.SetLevel({.raft = 1, .state_machine = kNewestLevel});
   planner_.set_cold_start(false);
   snapshot.empty() ? BeginTerm() : Restart(snapshot);
   client_id_ += machine_.applied_index().value;

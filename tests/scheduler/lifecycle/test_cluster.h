@@ -35,7 +35,7 @@ class TestCluster : private raft::OutcomeSink {
 
   // `hosts` must outlive the cluster. Without a snapshot, the cluster starts empty.
   explicit TestCluster(SimulatedHosts& hosts, const std::string& snapshot = "",
-                       TransitionChecks transitions = {}, uint32_t level = kNewestLevel);
+                       TransitionChecks transitions = {});
 
   Reply Try(const Call& call);
   // CHECKs that the call succeeds, and returns the operation's ID.

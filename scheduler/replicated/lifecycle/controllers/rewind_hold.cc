@@ -77,7 +77,6 @@ bool HoldNext(Editor& editor, std::deque<AdaptedRecord>& records) {
 bool DetectRewind(Editor& editor) {
   const PlannedState& state = editor.state();
   const stored::LifecycleRequest& command = editor.command();
-  if (state.level() < 9) return false;
   const stored::NodeRecord& node = editor.table().node(editor.fleet().Find(editor.request().name));
   const uint64_t guest = FindLostGuest(editor.table(), state.next_vm_id(), node, command.report());
   const bool has_lost_position =
