@@ -149,7 +149,6 @@ v1::HostStatus ToProto(const HostStatus& host, const NodeIdentity& node) {
     added.set_prepares(each.prepares);
     added.set_releases(each.releases);
     added.set_problem(ToMessage(each.problem));
-    if (each.is_outdated) added.set_outdated(true);
     if (each.has_storage_fault) added.set_storage_failed(true);
     for (const std::string& mac : each.literal_macs) added.add_literal_macs(ToMessage(mac));
     const size_t without_tenants = added.ByteSizeLong();

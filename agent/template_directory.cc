@@ -53,14 +53,6 @@ std::string ReadProgramStart(const std::string& path) {
   return text;
 }
 
-// Users edit their copies, so this looks for the names of the examples' files, not for a checksum.
-bool IsOutdatedExample(const std::string& path) {
-  const std::string text = ReadProgramStart(path);
-  return (absl::StrContains(text, "$dir/$BLIXARD_VM_ID.qcow2") ||
-          absl::StrContains(text, "$BLIXARD_VM_ID.work")) &&
-         !absl::StrContains(text, "BLIXARD_OWNER_ID");
-}
-
 std::vector<std::string> EnvironmentOf(const Assignment& assignment) {
   return {absl::StrCat("BLIXARD_VM_ID=", Number(assignment.vm)),
           absl::StrCat("BLIXARD_VM_NAME=", assignment.name),
@@ -92,17 +84,12 @@ TemplateStatus TemplateDirectory::Check(const std::string& name) const {
     if (!status.problem.empty() || !IsPresent(PathOf(name, kind))) continue;
     const std::string error = rpc::FindProgramError(PathOf(name, kind));
     if (!error.empty()) status.problem = absl::StrCat(name, ".", kind, " ", error);
-    status.is_outdated |= error.empty() && IsOutdatedExample(PathOf(name, kind));
   }
   if (!status.problem.empty()) return status;
   status.literal_macs = ListLiteralMacs(options_.path, name);
   status.tenants = ListTemplateTenants(options_.path, name);
-  LOG_IF(WARNING, status.is_outdated)
-      << "template \"" << name
-      << "\" has outdated programs, which can remove a disk that is in use or another cluster's; "
-         "replace them with the package's examples";
   LOG_IF(WARNING,
-         !status.is_outdated && LacksMarkDirectory(options_.path, name) &&
+         LacksMarkDirectory(options_.path, name) &&
              !absl::StrContains(ReadProgramStart(PathOf(name, "prepare")), "BLIXARD_OWNER_ID"))
       << "template \"" << name
       << "\" does not seem to mark its disks, so another cluster on the same storage could boot or "

@@ -21,7 +21,6 @@ struct TemplateStatus {
   bool prepares = false;
   bool releases = false;
   std::string problem{};
-  bool is_outdated = false;                 // a program is a copy of an example of 0.3.0
   std::vector<std::string> literal_macs{};  // addresses that every VM of the template would get
   std::vector<std::string> tenants{};       // that may use it; empty: all
   bool has_storage_fault = false;           // `problem` is from StorageStatus::faults

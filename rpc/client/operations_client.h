@@ -63,11 +63,9 @@ class OperationsClient {
 
   // Calls the method that takes `request` and waits for the result. Fills in the request ID. A long
   // poll extends the client's timeouts by its wait_seconds, and a plan or dry run by a minute.
-  // Budgets and tenant limits are always listed with their versions, which PreconditionOf needs.
   template <class Request>
   absl::StatusOr<ResponseTo<Request>> Ask(Request request) {
     using Method = internal::OperationsMethod<Request>;
-    if constexpr (requires { request.with_versions(); }) request.set_with_versions(true);
     bool plans = Method::kPlans;
     if constexpr (requires { request.dry_run(); }) plans = request.dry_run();
     absl::Duration extra_time = absl::Minutes(plans ? 1 : 0);

@@ -86,7 +86,6 @@ void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleReque
     added.set_name(each.name());
     added.set_prepares(runs_programs && each.prepares());
     added.set_releases(runs_programs && each.releases());
-    added.set_outdated(each.outdated());
     if (each.problem().empty()) {
       for (const std::string& mac : each.literal_macs()) {
         if (added.literal_macs().empty() || ++further_macs <= kMaxFurtherMacs)

@@ -42,12 +42,11 @@ std::string DescribeTemplate(const v1::HostStatus::Template& each) {
   if (each.prepares()) notes.emplace_back("prepare");
   if (each.releases()) notes.emplace_back("release");
   if (!each.problem().empty()) notes.push_back("unusable: " + each.problem());
-  return absl::StrCat(
-      each.name(), notes.empty() ? "" : " (" + absl::StrJoin(notes, ", ") + ")",
-      each.literal_macs().empty() ? "" : "; literal MAC address ",
-      absl::StrJoin(each.literal_macs(), ", "),
-      each.outdated() ? "; outdated programs: replace them with the package's examples" : "",
-      each.tenants().empty() ? "" : "; only for ", absl::StrJoin(each.tenants(), ", "));
+  return absl::StrCat(each.name(), notes.empty() ? "" : " (" + absl::StrJoin(notes, ", ") + ")",
+                      each.literal_macs().empty() ? "" : "; literal MAC address ",
+                      absl::StrJoin(each.literal_macs(), ", "),
+                      each.tenants().empty() ? "" : "; only for ",
+                      absl::StrJoin(each.tenants(), ", "));
 }
 
 void AddCpuField(int features, Fields& fields) {

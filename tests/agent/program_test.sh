@@ -135,14 +135,12 @@ expect 0 "" "$ctl" vm delete old --await
 tiny=(--vcpu 0.1 --memory-gib 16MiB)
 printf '#!/bin/sh\nprintf x >>hanging; sleep 600\n' >hangs.prepare
 printf '#!/bin/sh\nseq 5000; echo the cause; exit 1\n' >wordy.prepare
-cp "$root/tests/agent/testdata/0.3.0.release" copied.release
 chmod +x hangs.prepare wordy.prepare
-for name in hangs wordy copied; do cp small.xml "$name.xml"; done
+for name in hangs wordy; do cp small.xml "$name.xml"; done
 for vm in h{1..9}; do expect 0 "" "$ctl" vm create "$vm" "${tiny[@]}" --template hangs; done
 await 'x{8}' cat hanging
 expect 1 '5000\nthe cause' "$ctl" vm create wordy "${tiny[@]}" --template wordy --await --max-seconds 120
 expect 0 "8 hanging" wc -c hanging
-await 'copied \(release\); outdated' "$ctl" node get n1
 
 with_macs() {
   sed "s|</domain>|<devices>$(printf "<interface type='user'><mac address='%s'/></interface>" "$@")</devices>&|" small.xml

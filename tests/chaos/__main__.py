@@ -5,7 +5,6 @@ import dataclasses
 import itertools
 import json
 import os
-import re
 import signal
 import subprocess
 import sys
@@ -30,7 +29,6 @@ from .schedule import Schedule, draw
 ROOT = Path(__file__).resolve().parents[2]
 PACKAGES = {"blixardd": "rpc/daemon", "blixardctl": "rpc/cli", "blixard-agent": "agent",
             "chaos-agent": "tests/chaos/agent"}
-OLDEST_RELEASE = [0, 3, 0]
 STAGGER_S = 16 / (os.cpu_count() or 1)  # between the starts of two runs, whose setup needs the most CPU
 
 
@@ -42,23 +40,12 @@ def find_program(directory: Path | None, name: str, *, required: bool = False) -
     return found
 
 
-def read_version(blixardd: str) -> list[int]:
-    """Fails for a release that the harness cannot set up."""
-    printed = subprocess.run([blixardd, "--version"], capture_output=True, text=True).stdout
-    version = [int(part) for part in re.findall(r"\d+", printed)[:3]]
-    expect(version >= OLDEST_RELEASE, f"cannot run {printed.strip() or blixardd}: --programs needs release "
-           f"{'.'.join(map(str, OLDEST_RELEASE))} or later")
-    return version
-
-
 def find_programs(arguments: argparse.Namespace) -> Programs:
     """Builds those that --programs does not supply."""
     given: Path | None = arguments.programs
     previous = find_program(arguments.previous, "blixardctl", required=True)
     paths = {name: find_program(given, name, required=name != "chaos-agent")
              for name in ("blixardd", "blixardctl", "chaos-agent")}
-    if given:
-        read_version(paths["blixardd"])  # before the build, which can take minutes
     if targets := [f"//{PACKAGES[name]}:{name}" for name, path in paths.items() if not path]:
         build = subprocess.run([ROOT / "tools/build", "--as-tests", *targets], stdout=subprocess.PIPE, text=True)
         expect(build.returncode == 0, "the build has failed")
@@ -66,7 +53,7 @@ def find_programs(arguments: argparse.Namespace) -> Programs:
     templates = given if given and (given / "cloud-image.prepare").exists() else ROOT / "packaging/agent"
     agents = [find_program(each, "blixard-agent") for each in (arguments.previous, given)]
     return Programs(paths["blixardd"], paths["blixardctl"], paths["chaos-agent"], str(templates),
-                    [agent for agent in agents if agent], previous, read_version(paths["blixardd"]))
+                    [agent for agent in agents if agent], previous)
 
 
 def draw_schedule(arguments: argparse.Namespace, seed: int) -> Schedule:

@@ -18,7 +18,7 @@ Examples:
   tools/chaos --seed 1 --minutes 30 --jobs 4 --artifacts found
   tools/chaos --seed 17 --known /dev/null         # also show the timelines of known violations
   tools/chaos --faults restore,power-loss --workloads vm-lifecycle,drains
-  tools/chaos --programs release/0.4.0 --previous release/0.3.0
+  tools/chaos --previous release/0.8.0
 
 Exit codes: 0 no unknown violation; 1 an unknown violation, or a required event is missing; 2 wrong
 usage, or a run could not be set up or finished; 3 inconclusive, because the machine stalled in every
@@ -57,9 +57,9 @@ def parse_arguments() -> argparse.Namespace:
     add("--faults", metavar="A,B", type=names, help="inject these faults (default: the seed picks 3 to 6)")
     add("--workloads", metavar="A,B", type=names, help="run these workloads (default: the seed picks)")
     add("--programs", metavar="DIR", type=directory,
-        help="directory with blixardd and blixardctl of 0.3.0 or later, and optionally blixard-agent, "
-             "chaos-agent, cloud-image.prepare and cloud-image.release (default: build this checkout as tools/test "
-             "does)")
+        help="directory with blixardd and blixardctl of this or the previous release, and optionally "
+             "blixard-agent, chaos-agent, cloud-image.prepare and cloud-image.release (default: build this checkout "
+             "as tools/test does)")
     add("--previous", metavar="DIR", type=directory,
         help="directory with the previous release's blixardctl, and optionally its blixard-agent "
              "(default: skip the faults that need them)")

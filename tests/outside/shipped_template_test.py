@@ -177,7 +177,7 @@ class Scenarios:
         shell(f"install tests/agent/testdata/0.7.0.prepare {TEMPLATES}/debian.prepare")
         vms = [Vm(self.lab, "direct")]
         vms[0].count_on()
-        follow("for kind in prepare release")
+        shell(f"install packaging/agent/cloud-image.prepare {TEMPLATES}/debian.prepare")
         vms[0].do("restart")
         for version, recipe in (1, "2770"), (2, "debian.latest"):
             shell(f"cd; qemu-io -c 'write -P {version} 512k 4' download.qcow2")  # where its counter starts
@@ -304,19 +304,6 @@ class Scenarios:
         follow("vm set old-1")
         vm.count_on()
         expect(vm.disk.with_suffix(".owner").exists(), "the disk must be marked at its first use")
-        vm.delete()
-
-    def outdated_programs(self) -> None:
-        for kind in "prepare", "release":
-            shell(f"install tests/agent/testdata/0.3.0.{kind} {TEMPLATES}/debian.{kind}")
-        await_output("node get a", "outdated programs")
-        vm = Vm(self.lab, "db")
-        vm.count_on()
-        follow("for kind in prepare release")
-        wait_for("the new programs", lambda: "outdated" not in shell("blixardctl node get a"))
-        vm.do("restart")
-        vm.expect_no_loss()
-        expect(vm.disk.with_suffix(".owner").exists(), "the disk must be marked at its next start")
         vm.delete()
 
     def frozen_guest(self) -> None:

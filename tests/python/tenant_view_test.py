@@ -84,7 +84,7 @@ class TenantViewTest(ClusterTest):
 
     def test_tenants_leave_a_full_host_record_within_its_limit(self) -> None:
         self.start(1)
-        templates = [{"name": f"{i:063}", "prepares": True, "releases": True, "outdated": True,
+        templates = [{"name": f"{i:063}", "prepares": True, "releases": True,
                       "literal_macs": ["02:00:00:00:00:01"] * 2, "tenants": [f"{i:063}"]} for i in range(256)]
         stored = self.join("a", templates, capabilities=["PROGRAMS"], cpu_features=[f"f{i:030}" for i in range(250)])
         self.assertEqual(len(stored), 256)

@@ -41,7 +41,6 @@ _LISTINGS = {
 }
 _OPTIONS: dict[str, dict[str, Any]] = {
     "ListOperations": {"include_finished": True},
-    "ListPolicies": {"with_versions": True},
     "ListViolations": {"tenant": "blue"},
 }
 

@@ -49,7 +49,7 @@ class StopReplica(Fault):
         replica = self.pick_replica()
         self.claim(f"the process of {replica.name}")
         process = replica.service.process
-        if not (replica.delays_shutdown and process and self.hold(5) and replica.service.process is process):
+        if not (process and self.hold(5) and replica.service.process is process):
             raise Skipped("only a replica that has started has a shutdown delay")
         with self.history.during(Kind.REPLICA_DOWN, replica.name):
             process.terminate()

@@ -70,9 +70,8 @@ class Cluster:
         """Gives a new cluster its settings and nodes. Idempotent; returns whether it has succeeded."""
         with client.attempt():
             settings = {"lease_seconds": LEASE_S, "restart_backoff_seconds": 1, "failover_reserve_percent": 0,
-                        "mass_failure_percent": self.layout.mass_failure_percent}
-            if self.site.programs.version >= [0, 4]:
-                settings["host_settle_seconds"] = 15  # all hosts share one boot ID; a late reboot comes within 12 s
+                        "mass_failure_percent": self.layout.mass_failure_percent,
+                        "host_settle_seconds": 15}  # all hosts share one boot ID; a late reboot comes within 12 s
             client.api.update_settings(settings=settings)
             registered = {node.name for node in client.api.list_nodes()}
             if REGISTER not in registered:

@@ -34,10 +34,7 @@ class Replica:
         os.mkfifo(log)
         self._log_pipe = os.open(log, os.O_RDWR | os.O_NONBLOCK)  # keeps the reader alive across restarts
         self._log_reader = Daemon(["cat", log], site.directory / f"{self.name}.log")
-        usage = subprocess.run([site.programs.blixardd, "serve", "--help"], capture_output=True, text=True).stdout
-        self.delays_shutdown = "--shutdown-delay-ms" in usage  # releases up to 0.3.0 do not
-        if self.delays_shutdown:
-            flags = [*flags, "--shutdown-delay-ms=600000"]
+        flags = [*flags, "--shutdown-delay-ms=600000"]
         self.service = Service(site, self.name, Kind.REPLICA_DOWN, self._command() + flags, log,
                                env={**os.environ, "CHAOS_CALLER": self.name})
 

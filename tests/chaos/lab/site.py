@@ -31,7 +31,6 @@ class Programs:
     templates: str  # the directory of cloud-image.prepare and cloud-image.release
     libvirt_agents: list[str]  # released builds of blixard-agent
     previous_blixardctl: str  # empty: none
-    version: list[int]  # of blixardd
 
 
 def execute(*command: str | Path, stdin: str = "") -> None:

@@ -205,24 +205,6 @@ TEST_F(ForwardingTest, NewLeaderDoesNotRenewTheProposalsOfTheLastOne) {
   EXPECT_EQ(lost.end, ProposalEnd::kUnknown);
 }
 
-// 0.7.0 leaves that field 0.
-TEST_F(ForwardingTest, LeaderThatDoesNotSayWhatItHoldsRenewsNothing) {
-  group_.loses = [this](const Message& message) {
-    if (!IsPeerNote(message) || ReadPeerNote(message).kind != Kind::kSequence ||
-        ReadPeerNote(message).values[2] == 0)
-      return false;
-    Message released = message;
-    released.commit = {};
-    group_.Inject(released);
-    return true;
-  };
-  EXPECT_EQ(group_.Propose(2).outcome, "2");
-  group_.machine(1).holds_forwarded = true;
-  const Proposed& proposed = group_.Propose(2);
-  group_.Tick(kPatienceTicks);
-  EXPECT_EQ(proposed.end, ProposalEnd::kUnknown);
-}
-
 TEST_F(ForwardingTest, ProposalsWaitForRoomOnTheLinkAndThenGetTheirWholeDeadline) {
   Hold(Kind::kProposal);
   group_.machine(2).backlog = ForwardBacklog::kFull;

@@ -70,8 +70,7 @@ void SimulatedHosts::List(const std::string& name, Host& host,
   replica.Read([&](const ClusterState& state, raft::LogIndex index) {
     if (index < agent.listed_at || (index == agent.listed_at && agent.assignments)) return;
     const NodeId node = state.ledger().fleet().Find(name);
-    const bool is_lost = host.position &&
-                         IsLostPosition(state.lifecycle(), index, *host.position);
+    const bool is_lost = host.position && IsLostPosition(state.lifecycle(), index, *host.position);
     if (is_lost || !CheckIncarnation(state.lifecycle(), node, agent.incarnation).ok() ||
         (state.lifecycle().node(node).checks_owner() && MustJoinAgain(state, node))) {
       agent = {};
