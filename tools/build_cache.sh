@@ -49,16 +49,16 @@ compiler_allocator_settings() {
   echo "build --test_env=LD_PRELOAD= --test_env=MIMALLOC_LARGE_OS_PAGES=0"
 }
 
-# write_clang_wrapper [--list-headers]   prints the path of a script that runs clang with the standard library of g++.
+# Prints the path of a script that runs clang with the standard library of g++.
 # If `$CC -v` names clang, Bazel makes a list of all system headers an input of every compilation, and installing any
-# library rebuilds everything. Only the layering check needs that list.
+# library rebuilds everything. So the script answers -v with nothing.
 write_clang_wrapper() {
   local draft=$build_cache/cc.$$ clang wrapper
   # Run through the link /bin, clang would report headers under paths that Bazel rejects.
   clang=$(realpath -q "$(command -v clang-22)") || clang='clang-22'
   mkdir -p "$build_cache"
   echo '#!/bin/sh' >"$draft"
-  [ "${1:-}" = --list-headers ] || echo '[ "$*" != -v ] || exit 0' >>"$draft"
+  echo '[ "$*" != -v ] || exit 0' >>"$draft"
   printf '%q --gcc-install-dir=%q "$@" || exit\n' "$clang" \
     "$(realpath -m "$(g++ -print-libgcc-file-name)/..")" >>"$draft"
   # The dependency file must list the sources of a precompiled header by relative paths, but --relocatable-pch does not
@@ -79,8 +79,7 @@ write_build_cache_settings() {
   mkdir -p "$build_cache"
   cat >"$draft" <<RC
 build --disk_cache=$build_cache/parts
-build:clang --repo_env=CC=$(write_clang_wrapper --list-headers)
-build:quick --repo_env=CC=$(write_clang_wrapper)
+build:clang --repo_env=CC=$(write_clang_wrapper)
 $(version_settings)
 $([ -t 2 ] || echo "build --show_progress_rate_limit=10")
 $(blixard_modules | search_path_settings)

@@ -67,7 +67,7 @@ def _with_options(arguments):
     is_vectorized = arguments.pop("is_vectorized", False)
     repository = native.repository_name()[1:]  # empty in this workspace
     if repository:
-        # A library that a project supplies need not have its headers in a direct dependency of ours.
+        # An outside project may enable this check for all targets, but ours do not list every direct dependency.
         arguments["features"] = arguments.get("features", []) + ["-layering_check"]
     if not arguments.get("srcs"):
         return arguments

@@ -28,7 +28,6 @@ def directory_library(name, files = ["*"], exclude = [], units = [], exports = [
         name = name,
         srcs = srcs + unity_sources(name, find_files(files, ".cc", exclude + ["*_test"]), units),
         hdrs = depset(headers + find_files(exports, ".h")).to_list(),
-        features = ["layering_check", "parse_headers"],
         **kwargs
     )
     for header in headers:
@@ -38,7 +37,6 @@ def directory_library(name, files = ["*"], exclude = [], units = [], exports = [
         cc_library(
             name = target,
             hdrs = [header],
-            features = ["-layering_check"],  # the library has the header's dependencies
             visibility = ["//visibility:public"],
             deps = [name],
         )

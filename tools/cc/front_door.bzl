@@ -3,7 +3,7 @@
 def _front_door_impl(ctx):
     infos = [dep[CcInfo] for dep in ctx.attr.deps]
 
-    # Direct: who depends on the door may include what stands behind it (layering_check).
+    # An outside project with layering_check may then include the headers of all these libraries.
     return [cc_common.merge_cc_infos(direct_cc_infos = infos)]
 
 front_door = rule(
