@@ -3,6 +3,7 @@ import hashlib
 import os
 import subprocess
 import tempfile
+from collections.abc import Callable
 from pathlib import Path
 
 from cluster import eventually, issue
@@ -37,10 +38,11 @@ class PreinstTest(StoredClusterTest):
         return subprocess.run(["dpkg", f"--root={self.root}", f"--log={self.work}/log", "--force-script-chrootless",
                                "--force-bad-path", "--force-unsafe-io", *words], capture_output=True, text=True)
 
-    def upgrade(self, lines: str) -> str:
-        """Returns the refusal, or "" after an upgrade."""
+    def upgrade(self, lines: str, damage: Callable[[], object] = lambda: None) -> str:
+        """Returns the refusal, or "" after an upgrade. `damage` runs after the first installation."""
         self.assertEqual(self.dpkg("--install", self.work / "1.deb").returncode, 0)
         self.config.write_text(f'id = 1\ndata-dir = "/var/lib/blixard"\n{lines}')
+        damage()
         done = self.dpkg("--install", self.work / "2.deb")
         status = self.dpkg("--status", "blixard").stdout
         self.assertIn("Status: install ok installed", status)
@@ -65,6 +67,23 @@ class PreinstTest(StoredClusterTest):
 
     def test_refuses_an_invalid_file(self) -> None:
         self.assertIn(f"{self.config}:4: unknown setting", self.upgrade(LOCAL + "colour = 1"))
+
+    def test_damaged_program_is_replaced(self) -> None:
+        program = self.root / "usr/bin/blixardd"
+        original = Path(os.environ["BLIXARDD"]).read_bytes()
+
+        def replace(content: bytes | None, mode: int) -> None:
+            program.unlink()
+            if content is not None:
+                program.write_bytes(content)
+                program.chmod(mode)
+
+        for name, content, mode in (("missing", None, 0), ("empty", b"", 0o755), ("truncated", original[:4096], 0o755),
+                                    ("overwritten", b"(", 0o755), ("not executable", original[:4096], 0o644),
+                                    ("lacks a library", original.replace(b"libglog.so", b"libgone.so"), 0o755)):
+            with self.subTest(name):
+                self.assertEqual(self.upgrade(LOCAL, lambda: replace(content, mode)), "")
+                subprocess.run([program, "check-config", self.config], check=True, capture_output=True)
 
     def test_first_installation_checks_nothing(self) -> None:
         self.config.write_text("colour = 1")
