@@ -23,6 +23,24 @@ install_runtime() {
   patchelf --set-rpath "\$ORIGIN/../lib/blixard/$2" "$1/usr/bin/$2"
 }
 
+# Prints the notice that a package with a copy of GCC's runtime must carry.
+print_runtime_notice() {
+  local version
+  version=$(g++ -dumpfullversion)
+  cat <<TEXT
+
+The files libstdc++.so.6 and libgcc_s.so.1 below /usr/lib/blixard are not part of Blixard. They are
+the runtime libraries of GCC $version, with their symbols stripped.
+
+Copyright: Free Software Foundation, Inc.
+License:   GNU General Public License, version 3 or later, with the GCC Runtime Library Exception,
+           version 3.1. See /usr/share/common-licenses/GPL-3 and
+           https://www.gnu.org/licenses/gcc-exception-3.1.html.
+Source:    https://ftp.gnu.org/gnu/gcc/gcc-$version/, with any patches of the distributor that built
+           $(g++ --version | sed -n 1p)
+TEXT
+}
+
 # install_programs TREE VERSION PROGRAM...   installs them stripped, each with its manual page.
 install_programs() {
   local tree=$1 version=$2 program

@@ -6,6 +6,10 @@ set -euo pipefail
 server=$(build_package)
 agent=$(build_package --agent)
 [[ $(dpkg-deb --field "$server" Depends) != *libvirt* ]]
+for package in "$server" "$agent" "$(build_package --client)"; do
+  notice=$(dpkg-deb --fsys-tarfile "$package" | tar -xO --wildcards '*/copyright')
+  [[ $notice == *'Apache License'*libstdc++.so.6*libgcc_s.so.1*'General Public License'*/gcc/gcc-[0-9]* ]]
+done
 
 cat >"$TEST_TMPDIR/steps" <<'TEXT'
 apt-get install --yes --no-install-recommends /packages/blixard-agent_*.deb systemd
