@@ -11,8 +11,11 @@ endif()
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 
-# Sets ${name} to the parent project's target if there is one, and else to the system's library. A missing library
-# fails only the builds that need it.
+# The include directories of the dependencies. The compiler searches them before the system's.
+get_target_property(blixard_includes absl::status INTERFACE_INCLUDE_DIRECTORIES)
+
+# Sets ${name} to the parent project's target if there is one, and else to the system's library. If that is missing, an
+# OPTIONAL dependency is empty, and any other fails only the builds that need it.
 function(blixard_dependency name module parents_target)
   if(TARGET ${parents_target})
     set(${name} ${parents_target} PARENT_SCOPE)
@@ -21,19 +24,37 @@ function(blixard_dependency name module parents_target)
   pkg_check_modules(blixard_${name} QUIET IMPORTED_TARGET ${module})
   if(blixard_${name}_FOUND)
     set(${name} PkgConfig::blixard_${name} PARENT_SCOPE)
-  else()
+    set(blixard_includes ${blixard_includes} ${blixard_${name}_INCLUDE_DIRS} PARENT_SCOPE)
+    return()
+  endif()
+  find_library(blixard_${name}_library ${name} NO_CACHE)
+  if(blixard_${name}_library OR NOT "OPTIONAL" IN_LIST ARGN)
     set(${name} -l${name} PARENT_SCOPE)
+  else()
+    set(${name} "" PARENT_SCOPE)
   endif()
 endfunction()
 
-blixard_dependency(fmt fmt fmt::fmt)
-blixard_dependency(glog libglog glog::glog)
+# glog 0.7 has no pkg-config file by default. If it shares a prefix with another dependency, its headers hide those of
+# the system's glog, so the library must come from that prefix too.
+function(blixard_find_glog_beside_other_dependencies)
+  list(REMOVE_ITEM blixard_includes ${CMAKE_CXX_IMPLICIT_INCLUDE_DIRECTORIES})
+  list(TRANSFORM blixard_includes APPEND /..)
+  list(PREPEND CMAKE_PREFIX_PATH ${blixard_includes})
+  find_package(glog CONFIG QUIET NO_CMAKE_SYSTEM_PATH NO_SYSTEM_ENVIRONMENT_PATH NO_CMAKE_PACKAGE_REGISTRY)
+endfunction()
+
+blixard_dependency(fmt fmt fmt::fmt OPTIONAL)
 blixard_dependency(hwy libhwy hwy::hwy)
 blixard_dependency(isal libisal ISAL::isal)
-blixard_dependency(lz4 liblz4 LZ4::lz4)
+blixard_dependency(lz4 liblz4 LZ4::lz4 OPTIONAL)
 blixard_dependency(mimalloc mimalloc mimalloc)
 blixard_dependency(xxhash libxxhash xxHash::xxhash)
-blixard_dependency(zstd libzstd zstd::libzstd)
+blixard_dependency(zstd libzstd zstd::libzstd OPTIONAL)
+if(NOT TARGET glog::glog)
+  blixard_find_glog_beside_other_dependencies()
+endif()
+blixard_dependency(glog libglog glog::glog)
 
 # Compiles the sources of a directory as one translation unit, apart from the `units` of its BUILD.bazel.
 function(blixard_group_units directory)
@@ -79,8 +100,17 @@ endfunction()
 
 set(hook beneath entries environment flame_graph hook)
 list(TRANSFORM hook REPLACE ".+" "memory_optimization/tracker/allocation_\\0.cc")
-list(JOIN hook | hook_expression)
-blixard_library(memory_optimization DIRECTORIES memory_optimization EXCLUDE "grpc_slice|${hook_expression}"
+set(excluded grpc_slice ${hook})
+if(NOT fmt)
+  message(STATUS "Blixard: building without bytes_format.h, because fmt is not installed")
+  list(APPEND excluded bytes/bytes_format)
+endif()
+if(NOT lz4 OR NOT zstd)
+  message(STATUS "Blixard: building without CompressedCache, because LZ4 or zstd is not installed")
+  list(APPEND excluded cache/compressed_)
+endif()
+list(JOIN excluded | excluded)
+blixard_library(memory_optimization DIRECTORIES memory_optimization EXCLUDE ${excluded}
   LINK absl::base absl::cleanup absl::flat_hash_map absl::flat_hash_set absl::function_ref absl::hash
        absl::inlined_vector absl::span absl::status absl::statusor absl::str_format absl::strings absl::symbolize
        absl::throw_delegate absl::time ${fmt} ${glog} ${hwy} ${lz4} ${xxhash} ${zstd} Threads::Threads ${CMAKE_DL_LIBS})
