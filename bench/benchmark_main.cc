@@ -9,12 +9,14 @@
 #include <condition_variable>
 #include <map>
 #include <mutex>
+#include <regex>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "bench/result.h"
 #include "bench/rows.h"
+#include "bench/wanted_rows.h"
 
 namespace blixard::bench {
 namespace {
@@ -120,10 +122,34 @@ Result BesidePeer(const Row& row, const Peer& peer, Result result, const Figures
   return result;
 }
 
+// The promised rows and their peers, without those that the caller does not want.
+std::vector<Row> ListWantedRows() {
+  std::vector<Row> rows = PromisedRows();
+  std::erase_if(rows, [](const Row& row) { return !IsWanted(row.subject); });
+  for (Row& row : rows)
+    std::erase_if(row.peers, [&](const Peer& peer) { return !IsWanted(row.subject, peer.name); });
+  return rows;
+}
+
+// A regular expression that matches only the benchmarks of these rows.
+std::string MatchBenchmarks(const std::vector<Row>& rows) {
+  const std::regex special(R"([.\[\\()*+?{|^$])");
+  std::string expression = "^$";
+  const auto add = [&](const std::string& name) {
+    expression += "|^" + std::regex_replace(name, special, R"(\$&)") + "$";
+  };
+  for (const Row& row : rows) {
+    add(row.benchmark);
+    for (const Peer& peer : row.peers) add(peer.benchmark);
+  }
+  return expression;
+}
+
 // Rows without a figure, because a filter left them out, are left out too.
-std::vector<Result> Compute(const Options& options, const Figures& figures) {
+std::vector<Result> Compute(const Options& options, const std::vector<Row>& rows,
+                            const Figures& figures) {
   std::vector<Result> results;
-  for (const Row& row : PromisedRows()) {
+  for (const Row& row : rows) {
     const std::string key = KeyOf(row, row.benchmark);
     if (!figures.Has(key)) continue;
     Result result{.group = options.group,
@@ -144,24 +170,26 @@ std::vector<Result> Compute(const Options& options, const Figures& figures) {
 }
 
 // Promised names that nothing measured: a row that silently vanished would look like success.
-std::vector<std::string> FindMissing(const Figures& figures) {
+std::vector<std::string> FindMissing(const std::vector<Row>& rows, const Figures& figures) {
   std::vector<std::string> missing;
   const auto want = [&](const std::string& key) {
     if (!figures.Has(key)) missing.push_back(key);
   };
-  for (const Row& row : PromisedRows()) {
+  for (const Row& row : rows) {
     want(KeyOf(row, row.benchmark));
     for (const Peer& peer : row.peers) want(KeyOf(row, peer.benchmark));
   }
   return missing;
 }
 
-void InitializeBenchmarks(const Options& options, const char* program) {
+void InitializeBenchmarks(const Options& options, const std::vector<Row>& rows,
+                          const char* program) {
   std::vector<std::string> words = {
       program, fmt::format("--benchmark_repetitions={}", options.quick ? 1 : options.repetitions),
       fmt::format("--benchmark_min_time={}", options.quick ? 0.02 : 0.1),
       "--benchmark_enable_random_interleaving=true",
-      fmt::format("--benchmark_filter={}", options.filter.empty() ? "all" : options.filter)};
+      fmt::format("--benchmark_filter={}",
+                  options.filter.empty() ? MatchBenchmarks(rows) : options.filter)};
   std::vector<char*> pointers;
   for (std::string& word : words) pointers.push_back(word.data());
   int count = static_cast<int>(pointers.size());
@@ -169,17 +197,19 @@ void InitializeBenchmarks(const Options& options, const char* program) {
 }
 
 int Run(const Options& options, const char* program) {
-  InitializeBenchmarks(options, program);
+  const std::vector<Row> rows = ListWantedRows();
+  InitializeBenchmarks(options, rows, program);
   const SecondThread second_thread;
   const bool on_terminal = isatty(STDERR_FILENO) != 0;
   Figures figures(on_terminal);
   benchmark::RunSpecifiedBenchmarks(&figures);
   if (on_terminal) fmt::print(stderr, "\r\033[K");
-  const std::vector<Result> results = Compute(options, figures);
+  const std::vector<Result> results = Compute(options, rows, figures);
   options.output == "json" ? PrintJson(results, stdout) : PrintText(results, stdout);
   std::vector<std::string> problems = figures.errors();
   if (options.filter.empty()) {
-    for (const std::string& key : FindMissing(figures)) problems.push_back(key + ": not measured");
+    for (const std::string& key : FindMissing(rows, figures))
+      problems.push_back(key + ": not measured");
   }
   for (const std::string& problem : problems) fmt::print(stderr, "{}\n", problem);
   return problems.empty() ? 0 : 1;

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Publishes benchmark results.
 
-Stores the results in bench/results.json, and regenerates the charts and the tables between <!-- bench:NAME --> and
-<!-- /bench --> in docs/benchmarks.md and README.md. Writes nothing if a published row is missing. Without files, it
-renders the stored results again, e.g. after a change to tools/bench_report/selection.py.
+Regenerates the charts and the tables between <!-- bench:NAME --> and <!-- /bench --> in docs/benchmarks.md and
+README.md, and stores their results in bench/results.json. Writes nothing if a published row is missing. Without files,
+it renders the stored results again, e.g. after a change to tools/bench_report/selection.py.
 """
 
 import argparse
@@ -15,8 +15,8 @@ import sys
 from pathlib import Path
 
 from bench_report.charts import draw
-from bench_report.results import Run, add_run, format_runs, parse_runs
-from bench_report.selection import CHARTS, TABLES
+from bench_report.results import Run, add_run, format_runs, keep_subjects, parse_runs
+from bench_report.selection import CHARTS, TABLES, match_published_rows
 from bench_report.tables import table
 
 RESULTS = "bench/results.json"
@@ -28,6 +28,7 @@ def update(root: Path, new: Run | None = None) -> None:
     runs = parse_runs((root / RESULTS).read_text("utf-8"))
     if new is not None:
         runs = add_run(runs, new)
+    runs = keep_subjects(runs, match_published_rows())
 
     def replace(match: re.Match[str]) -> str:
         if match[2] not in TABLES:
@@ -57,10 +58,15 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--commit", help="the measured commit; required with files")
     parser.add_argument("--machine", help="hardware; default: this machine")
+    parser.add_argument("--print-rows", action="store_true",
+                        help="print a regular expression for the published rows, then exit")
     parser.add_argument(
         "files", nargs="*", type=Path, help="from tools/bench --output=json"
     )
     args = parser.parse_args()
+    if args.print_rows:
+        print(match_published_rows())
+        return
     if bool(args.commit) != bool(args.files):
         parser.error("give both --commit and files, or neither")
     try:

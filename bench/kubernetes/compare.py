@@ -5,6 +5,7 @@ Exit codes: 0 measured; 1 a round failed; 2 usage error, or missing traces or pr
 import argparse
 import functools
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -14,7 +15,7 @@ from blixard.errors import BlixardError
 
 import report
 from blixard_subject import BlixardSubject
-from kubernetes_subject import SETUPS, KubernetesSubject
+from kubernetes_subject import SETUPS, KubernetesSubject, Setup
 from programs import ensure_installed
 from rounds import Round, StartSubject, measure
 from servers import LOOPBACK
@@ -48,10 +49,17 @@ def isolate_client() -> None:
     os.environ["no_grpc_proxy"] = LOOPBACK
 
 
-def run_rounds(blixard: StartSubject, programs: Path, workload: Workload, count: int) -> dict[str, list[Round]]:
+def list_wanted_setups() -> list[Setup]:
+    """Follows bench/wanted_rows.h."""
+    rows = os.environ.get("BLIXARD_BENCH_ROWS", ".*")
+    return [setup for setup in SETUPS if re.fullmatch(rows, f"placements, {report.BLIXARD} vs {setup.name}")]
+
+
+def run_rounds(blixard: StartSubject, setups: list[Setup], programs: Path, workload: Workload,
+               count: int) -> dict[str, list[Round]]:
     systems: dict[str, StartSubject] = {
         report.BLIXARD: blixard,
-        **{setup.name: functools.partial(KubernetesSubject, programs, setup) for setup in SETUPS}}
+        **{setup.name: functools.partial(KubernetesSubject, programs, setup) for setup in setups}}
     rounds: dict[str, list[Round]] = {name: [] for name in systems}
     for number in range(1, count + 1):
         for name, start in systems.items():
@@ -65,6 +73,7 @@ def run_rounds(blixard: StartSubject, programs: Path, workload: Workload, count:
 def main() -> int:
     arguments = parse_arguments()
     size, count = (500, 1) if arguments.quick else (5000, arguments.rounds)
+    setups = list_wanted_setups()
     isolate_client()
     # Unwinding stops the servers.
     for stop in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
@@ -77,7 +86,7 @@ def main() -> int:
         return 2
     blixard = functools.partial(BlixardSubject, arguments.blixardd.resolve(), arguments.load_generator.resolve())
     try:
-        results = report.results_of(run_rounds(blixard, programs, workload, count))
+        results = report.results_of(run_rounds(blixard, setups, programs, workload, count))
     except (BenchmarkError, BlixardError, OSError, subprocess.CalledProcessError) as error:
         print(f"kubernetes: {error}", file=sys.stderr)
         return 1

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "bench/result.h"
+#include "bench/wanted_rows.h"
 
 namespace blixard::bench {
 namespace {
@@ -95,11 +96,14 @@ class Overhead {
   }
 
   bool Run() {
-    if (options_.heaptrack && !MeasureHeaptrack()) return false;
-    const std::vector<Side> sides = {{"tracker linked but off", "off", std::nullopt},
-                                     {"tracker counting", "counts", 1.03},
-                                     {"tracker with sampled call sites", "sampled", 1.05},
-                                     {"tracker with every call site", "all", 3}};
+    std::vector<Side> sides = {{"tracker linked but off", "off", std::nullopt},
+                               {"tracker counting", "counts", 1.03},
+                               {"tracker with sampled call sites", "sampled", 1.05},
+                               {"tracker with every call site", "all", 3}};
+    std::erase_if(sides, [](const Side& side) { return !IsWanted(side.subject); });
+    if (sides.empty()) return true;
+    if (options_.heaptrack && IsWanted(sides[0].subject, "heaptrack") && !MeasureHeaptrack())
+      return false;
     for (const Side& side : sides) {
       Pairs pairs;
       if (!Measure(plain_ + time_, hooked_ + side.mode + time_, options_.pairs, pairs))
@@ -131,6 +135,7 @@ class Overhead {
   }
 
   bool CompareInstructions(const std::vector<Side>& sides, const std::string& load) {
+    if (!IsWanted(sides[0].subject + ", " + load)) return true;
     const std::optional<double> plain = CountInstructions(plain_ + " " + load);
     if (!plain.has_value()) return false;
     for (const Side& side : sides) {

@@ -18,6 +18,7 @@
 #include "bench/cpu_time.h"
 #include "bench/operations/leader.h"
 #include "bench/result.h"
+#include "bench/wanted_rows.h"
 #include "memory_optimization/split_mix.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/replicated/leader/balancer.h"
@@ -73,11 +74,13 @@ void Fill(const LoadClock& clock, uint64_t vms, double mean_milli, LoadStore& lo
 
 // Call it first, while the process has no freed memory to reuse.
 void MeasureHistory(uint64_t vms, Results& results) {
+  const std::string subject = "balancer: history per VM";
+  if (!bench::IsWanted(subject)) return;
   LoadStore loads;
   const double before = ResidentBytes();
   Fill({LifecycleTable().settings(), {}}, vms, 1000, loads);
-  results.push_back(AtMost("balancer: history per VM",
-                           (ResidentBytes() - before) / static_cast<double>(vms), "bytes", 400));
+  results.push_back(
+      AtMost(subject, (ResidentBytes() - before) / static_cast<double>(vms), "bytes", 400));
 }
 
 // The times of the writes that `leader` makes while `work` runs on another thread, in order.
@@ -100,6 +103,10 @@ std::vector<double> TimeWritesDuring(Leader& leader, absl::FunctionRef<void()> w
 }
 
 void MeasureRounds(uint32_t nodes, Results& results) {
+  const auto subject_of = [&](int percent) {
+    return absl::StrCat("balancer: CPU per round, ", nodes, " nodes at ", percent, " %");
+  };
+  if (!bench::IsWanted(subject_of(60))) return;
   Leader leader;
   leader.Fill(nodes, /*vcpus=*/16, /*vms=*/10);
   leader.Do(calls::Configure([](stored::Settings& settings) {
@@ -113,10 +120,7 @@ void MeasureRounds(uint32_t nodes, Results& results) {
     const double seconds = bench::CpuSecondsOf([&] { balancer.Poll(clock.now, kNever); });
     CHECK(!balancer.status().plan->steps.empty());
     results.push_back(
-        {.group = "operations",
-         .subject = absl::StrCat("balancer: CPU per round, ", nodes, " nodes at ", percent, " %"),
-         .value = seconds,
-         .unit = "s"});
+        {.group = "operations", .subject = subject_of(percent), .value = seconds, .unit = "s"});
     if (percent != 60) continue;
     while (balancer.Poll(clock.now, kNever)) {  // the marks of overloaded nodes
     }
@@ -209,12 +213,15 @@ class MaintainedCluster {
 };
 
 void MeasureMaintenance(bool is_packed, Results& results) {
+  const auto subject_of = [&](uint32_t parallel) {
+    return absl::StrCat("rolling maintenance: moves per VM, ",
+                        is_packed ? "packed, " : "scattered, ", parallel, " at a time");
+  };
+  if (!bench::IsWanted(subject_of(1))) return;
   const double baseline = MaintainedCluster(is_packed).DrainInTurn();
   for (const uint32_t parallel : {1, 4}) {
     Result& result = results.emplace_back(
-        AtMost(absl::StrCat("rolling maintenance: moves per VM, ",
-                            is_packed ? "packed, " : "scattered, ", parallel, " at a time"),
-               MaintainedCluster(is_packed).Roll(parallel), "", 1.05));
+        AtMost(subject_of(parallel), MaintainedCluster(is_packed).Roll(parallel), "", 1.05));
     result.peer = "drains in turn";
     result.peer_value = baseline;
     result.ratio = baseline / result.value;
@@ -295,13 +302,13 @@ Result CompareSpeed(const std::string& subject, Churn& churn, absl::FunctionRef<
           .ratio = ratios[rounds / 2]};
 }
 
-Result CompareLoadAware(const std::string& fleet, Churn& churn) {
+Result CompareLoadAware(const std::string& subject, Churn& churn) {
   uint32_t interval = 0;
   const auto set_load = [&](bool is_on) {
     is_on ? churn.MeasureLoad(++interval)
           : churn.scheduler.SetPlacementLoad(std::nullopt).IgnoreError();
   };
-  return CompareSpeed("remove + place by measured load, " + fleet, churn, set_load, 3);
+  return CompareSpeed(subject, churn, set_load, 3);
 }
 
 void MeasurePlacement(uint32_t nodes, Results& results) {
@@ -312,9 +319,12 @@ void MeasurePlacement(uint32_t nodes, Results& results) {
   results.push_back(
       CompareSpeed(absl::StrCat("remove + place with a failover reserve, ", nodes, " nodes"), churn,
                    set_reserve, 21));
-  results.push_back(CompareLoadAware(absl::StrCat(nodes, " nodes"), churn));
+  const std::string by_load = absl::StrCat("remove + place by measured load, ", nodes, " nodes");
+  results.push_back(CompareLoadAware(by_load, churn));
+  const std::string when_overbooked = by_load + ", overbooked memory";
+  if (!bench::IsWanted(when_overbooked)) return;
   Churn overbooked(nodes, Churn::Memory::kOverbooked);
-  results.push_back(CompareLoadAware(absl::StrCat(nodes, " nodes, overbooked memory"), overbooked));
+  results.push_back(CompareLoadAware(when_overbooked, overbooked));
 }
 
 }  // namespace

@@ -18,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "bench/result.h"
+#include "bench/wanted_rows.h"
 #include "scheduler/core/scheduler.h"
 
 namespace blixard::scheduler {
@@ -225,6 +226,9 @@ Setup MakeFull(Setup setup) {
   return setup;
 }
 
+constexpr char kOverloaded[] = "balancer: overloaded node samples";
+constexpr char kFullSuffix[] = ", 99 % of the memory booked";
+
 std::vector<bench::Result> Measure(const Setup& setup) {
   using Outcome = Replay::Outcome;
   const std::vector<Outcome> ours = RunStarts(setup, Replay::Policy::kBalancer);
@@ -245,8 +249,8 @@ std::vector<bench::Result> Measure(const Setup& setup) {
     result.reached = result.value <= target;
     return result;
   };
-  const std::string suffix = setup.is_full ? ", 99 % of the memory booked" : "";
-  const std::string overloaded = "balancer: overloaded node samples" + suffix;
+  const std::string suffix = setup.is_full ? kFullSuffix : "";
+  const std::string overloaded = kOverloaded + suffix;
   const double target = setup.is_full ? 1.3 : 0.99;
   return {compare({.subject = overloaded, .unit = "%", .peer = "no balancing"},
                   &Outcome::overloaded_percent, RunStarts(setup, Replay::Policy::kNone), target),
@@ -292,10 +296,10 @@ int RunLoadBenchmark(int argc, char** argv) {
     return 1;
   }
   std::vector<bench::Result> results = Measure(setup);
-  if (const Setup full = MakeFull(setup); Fits(full)) {
-    for (const bench::Result& result : Measure(full)) results.push_back(result);
-  } else {
+  if (const Setup full = MakeFull(setup); !Fits(full)) {
     std::cerr << "skipped 99 % of the memory booked: the trace does not fit\n";
+  } else if (bench::IsWanted(absl::StrCat(kOverloaded, kFullSuffix))) {
+    results.append_range(Measure(full));
   }
   (output == "json" ? bench::PrintJson : bench::PrintText)(results, stdout);
   return 0;

@@ -6,6 +6,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <filesystem>
 #include <iterator>
@@ -21,6 +22,7 @@
 #include "bench/raft/load_command.h"
 #include "bench/raft/process_group.h"
 #include "bench/result.h"
+#include "bench/wanted_rows.h"
 #include "raft/runtime/replica_config.h"
 
 namespace blixard::bench {
@@ -212,11 +214,20 @@ const Series* FindBest(const std::vector<Series>& all, const std::string& name,
   return best;
 }
 
+std::string SubjectOf(const std::string& side, const Workload& workload, const Metric& metric) {
+  return fmt::format("Raft commits, {}, {}{}", side, workload.name(), metric.suffix);
+}
+
+bool IsAnyRowWanted(const Side& side, const Workload& workload, const std::string& peer = "") {
+  return std::ranges::any_of(
+      std::array{kRate, kCpu, kMachineCpu, kWakeups, kP50, kP99},
+      [&](const Metric& metric) { return IsWanted(SubjectOf(side.name, workload, metric), peer); });
+}
+
 Result RowOf(const Workload& workload, const Metric& metric, const Series& ours, const Series& peer,
              double target) {
   Result result = {.group = "raft",
-                   .subject = fmt::format("Raft commits, {}, {}{}", ours.side->name,
-                                          workload.name(), metric.suffix),
+                   .subject = SubjectOf(ours.side->name, workload, metric),
                    .value = MedianOf(ours, metric),
                    .range = RangeOf(ours.rounds, metric.field, metric.scale),
                    .unit = metric.unit};
@@ -345,17 +356,21 @@ class Comparison {
       side.cpu_seconds = side.group->CpuSeconds();
       side.wakeups = side.group->Wakeups();
       if (side.role == Side::Role::kPeer) {
-        AddSeriesOfPeer(side, workload.command(options_.milliseconds), all);
-      } else {
+        AddSeriesOfPeer(side, workload, all);
+      } else if (side.role != Side::Role::kShown || IsAnyRowWanted(side, workload)) {
         all.push_back({.side = &side, .command = workload.command(options_.milliseconds)});
       }
     }
     return all;
   }
 
-  void AddSeriesOfPeer(Side& side, LoadCommand command, std::vector<Series>& all) const {
-    const bool can_prepack =
-        command.outstanding > 1 && command.kind == LoadCommand::Kind::kCallbacks;
+  void AddSeriesOfPeer(Side& side, const Workload& workload, std::vector<Series>& all) const {
+    LoadCommand command = workload.command(options_.milliseconds);
+    const bool can_prepack = command.outstanding > 1 &&
+                             command.kind == LoadCommand::Kind::kCallbacks &&
+                             std::ranges::any_of(sides_, [&](const Side& ours) {
+                               return IsAnyRowWanted(ours, workload, kPrepackedPeer);
+                             });
     for (const size_t entries : kPeerEntriesInFlight) {
       if (command.per_second == 0 && entries > command.outstanding) break;
       command.entries = entries;

@@ -21,6 +21,7 @@
 #include "absl/strings/str_cat.h"
 #include "bench/raft/process_group.h"
 #include "bench/result.h"
+#include "bench/wanted_rows.h"
 
 namespace blixard::bench {
 namespace {
@@ -173,9 +174,12 @@ Result CompareOneBusyGroup(Fleet& many, Fleet& one, size_t turns) {
 std::vector<Result> Measure(const std::string& folder, size_t groups, const std::string& directory,
                             size_t turns) {
   std::vector<Result> results;
+  const auto subject_of = [&](const std::string& what) {
+    return absl::StrCat(groups, " groups: ", what);
+  };
   const auto add = [&](const std::string& what, Result result) {
     result.group = "raft";
-    result.subject = absl::StrCat(groups, " groups: ", what);
+    result.subject = subject_of(what);
     results.push_back(std::move(result));
   };
   const auto at_most = [&](const char* what, double value, const char* unit, double target) {
@@ -198,14 +202,17 @@ std::vector<Result> Measure(const std::string& folder, size_t groups, const std:
   at_most("resident memory per idle group",
           1024 * (many.Highest(resident) - one.Highest(resident)) / static_cast<double>(groups - 1),
           "KiB", 100);
-  add("one busy group among them", CompareOneBusyGroup(many, one, turns));
+  if (const char* what = "one busy group among them"; IsWanted(subject_of(what)))
+    add(what, CompareOneBusyGroup(many, one, turns));
   for (size_t busy = 1; busy <= groups; busy *= 10) {
+    const std::string what = absl::StrCat(busy, " busy, 16 in flight each");
+    if (!IsWanted(subject_of(what))) continue;
     std::vector<double> rates;
     while (rates.size() < 3) rates.push_back(many.Load(busy, 16, 1500) / 1000);
-    add(absl::StrCat(busy, " busy, 16 in flight each"),
-        {.value = Median(rates), .range = RangeOf(rates), .unit = "thousand/s"});
+    add(what, {.value = Median(rates), .range = RangeOf(rates), .unit = "thousand/s"});
   }
-  add("leaders after the loss of a process", {.value = many.KillBusiest(), .unit = "s"});
+  if (const char* what = "leaders after the loss of a process"; IsWanted(subject_of(what)))
+    add(what, {.value = many.KillBusiest(), .unit = "s"});
   return results;
 }
 

@@ -17,6 +17,7 @@
 #include "absl/types/span.h"
 #include "bench/result.h"
 #include "bench/scheduler/workload.h"
+#include "bench/wanted_rows.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/core/scheduler_access.h"
 #include "scheduler/model/cpu_features.h"
@@ -32,6 +33,7 @@ using Clock = std::chrono::steady_clock;
 constexpr size_t kColdSteps = 1000;
 constexpr size_t kRounds = 5;
 constexpr size_t kGangSize = 64;
+constexpr char kStepPrefix[] = "remove + place, ";
 
 struct Options {
   size_t nodes = 100'000;
@@ -191,6 +193,14 @@ struct Measurement {
   double memory_growth = 0;
 };
 
+Result Summarize(const std::string& subject, const std::vector<double>& means) {
+  return {.group = "scheduler",
+          .subject = subject,
+          .value = Mean(means),
+          .range = RangeOf(means),
+          .unit = "us"};
+}
+
 Measurement Measure(const Workload& workload, const Options& options) {
   BusyFleet fleet(workload, options);
   const double cold = Mean(absl::MakeConstSpan(Time(options.steps, fleet)).first(kColdSteps));
@@ -201,17 +211,15 @@ Measurement Measure(const Workload& workload, const Options& options) {
     means.push_back(Mean(times));
   }
   return {.name = workload.name,
-          .mean = {.group = "scheduler",
-                   .subject = "remove + place, " + workload.name,
-                   .value = Mean(means),
-                   .range = RangeOf(means),
-                   .unit = "us"},
+          .mean = Summarize(kStepPrefix + workload.name, means),
           .cold_us = cold,
           .tail_us = Quantile(steps, 0.999),
           .cache_mib = fleet.ComputeCacheMib()};
 }
 
-Result MeasureNodeUpdates(const Options& options) {
+void MeasureNodeUpdates(const Options& options, std::vector<Result>& results) {
+  const std::string subject = fmt::format("node update, {} groups", options.nodes / 2);
+  if (!IsWanted(subject)) return;
   const Workload workload = {.name = "", .features = kGenerations | kNodeUpdates};
   struct {
     void Step() { fleet.UpdateNode(); }
@@ -219,14 +227,13 @@ Result MeasureNodeUpdates(const Options& options) {
   } updates = {BusyFleet(workload, options)};
   std::vector<double> means(kRounds);
   for (double& mean : means) mean = Mean(Time(options.steps / 10, updates));
-  return {.group = "scheduler",
-          .subject = fmt::format("node update, {} groups", options.nodes / 2),
-          .value = Mean(means),
-          .range = RangeOf(means),
-          .unit = "us"};
+  results.push_back(Summarize(subject, means));
 }
 
-Result MeasureRefusedGang(const Workload& workload, const Options& options) {
+void MeasureRefusedGang(const Workload& workload, const Options& options,
+                        std::vector<Result>& results) {
+  const std::string subject = fmt::format("refused gang of {} in one rack, per VM", kGangSize);
+  if (!IsWanted(subject)) return;
   struct {
     void Step() { fleet.RefuseGang(); }
     BusyFleet fleet;
@@ -234,29 +241,30 @@ Result MeasureRefusedGang(const Workload& workload, const Options& options) {
   gangs.Step();  // builds the index
   std::vector<double> means(kRounds);
   for (double& mean : means) mean = Mean(Time(10, gangs)) / kGangSize;
-  return {.group = "scheduler",
-          .subject = fmt::format("refused gang of {} in one rack, per VM", kGangSize),
-          .value = Mean(means),
-          .range = RangeOf(means),
-          .unit = "us"};
+  results.push_back(Summarize(subject, means));
 }
 
 std::vector<Result> MeasureAll(const Options& options) {
   Options tenth = options;
   tenth.nodes /= 10;
   tenth.steps = std::max(options.steps / 10, kColdSteps);
+  // The subjects of these rows end with a workload's name, which only the run determines.
+  const bool wants_worst = IsWanted("time for ten times the nodes, worst: ");
   std::vector<Measurement> all;
   std::vector<Result> results;
   for (const Workload& workload : AllWorkloads()) {
     if (!options.only.empty() && !std::ranges::contains(options.only, workload.name)) continue;
-    const Measurement small = Measure(workload, tenth);
+    if (!IsWanted(kStepPrefix + workload.name)) continue;
     Measurement& large = all.emplace_back(Measure(workload, options));
+    results.push_back(large.mean);
+    if (workload.Has(kNodeUpdates)) MeasureNodeUpdates(options, results);
+    if (workload.name == "together_rack") MeasureRefusedGang(workload, options, results);
+    if (!wants_worst) continue;
+    const Measurement small = Measure(workload, tenth);
     large.time_growth = large.mean.value / small.mean.value;
     large.memory_growth = large.cache_mib / small.cache_mib;
-    results.push_back(large.mean);
-    if (workload.Has(kNodeUpdates)) results.push_back(MeasureNodeUpdates(options));
-    if (workload.name == "together_rack") results.push_back(MeasureRefusedGang(workload, options));
   }
+  if (!wants_worst) return results;
   const auto add_worst = [&](const char* subject, double Measurement::* field, const char* unit,
                              std::optional<double> limit = {}) {
     const Measurement& worst = *std::ranges::max_element(all, {}, field);

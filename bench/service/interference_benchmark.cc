@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <functional>
 #include <iostream>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -17,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "bench/result.h"
 #include "bench/service/large_cluster.h"
+#include "bench/wanted_rows.h"
 #include "rpc/dashboard/assets.h"
 #include "tests/rpc/monitoring/http_client.h"
 
@@ -120,17 +122,18 @@ std::vector<Result> MeasureDashboard(const Options& options) {
               [&] { return cluster.MeasurePlacements(kRound); })};
 }
 
-Result MeasurePendingQueue(const Options& options) {
+std::optional<Result> MeasurePendingQueue(const Options& options) {
   constexpr int kNodes = 1000;
+  const std::string subject =
+      absl::StrCat("create + delete, ", options.scale / 1000, ",000 VMs pending");
+  if (!IsWanted(subject)) return std::nullopt;
   std::cerr << "pending queue: submitting " << options.scale << " VMs\n";
   LargeCluster empty(options.program, options.directory + "/empty", kNodes);
   LargeCluster queued(options.program, options.directory + "/queued", kNodes);
   queued.AddPendingVms(options.scale);
   return Compare(
-      {.group = "service",
-       .subject = absl::StrCat("create + delete, ", options.scale / 1000, ",000 VMs pending"),
-       .peer = "none pending"},
-      options.rounds, [&] { return queued.MeasurePlacements(kRound); },
+      {.group = "service", .subject = subject, .peer = "none pending"}, options.rounds,
+      [&] { return queued.MeasurePlacements(kRound); },
       [&] { return empty.MeasurePlacements(kRound); });
 }
 
@@ -154,7 +157,7 @@ int main(int argc, char** argv) {
     options.rounds = 3;
   }
   std::vector<bench::Result> results = bench::MeasureDashboard(options);
-  results.push_back(bench::MeasurePendingQueue(options));
+  if (const auto pending = bench::MeasurePendingQueue(options)) results.push_back(*pending);
   fs::remove_all(options.directory);
   (output == "json" ? bench::PrintJson : bench::PrintText)(results, stdout);
   return 0;

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <semaphore>
 #include <string>
 #include <thread>
@@ -20,6 +21,7 @@
 #include "bench/cpu_time.h"
 #include "bench/result.h"
 #include "bench/service/subjects.h"
+#include "bench/wanted_rows.h"
 #include "tests/rpc/monitoring/http_client.h"
 
 namespace blixard::bench {
@@ -39,6 +41,7 @@ struct Server {
   std::shared_ptr<Subject> subject;
   bool is_scraped = false;
   bool is_read = false;
+  bool is_wanted = true;  // whether a row needs its next measurement
   std::vector<Measured> rounds = {};
 
   UnaryLoad& load() const { return is_read ? *subject->reads() : subject->load(); }
@@ -99,14 +102,15 @@ absl::StatusOr<double> ScrapeAllocations(const Subject& subject) {
 // In turns, so that a busy moment of the machine meets all of them.
 absl::Status Measure(std::vector<Server>& servers, int outstanding, int rounds) {
   constexpr std::chrono::seconds kTurn{2};
-  for (Server& server : servers) {
+  auto wanted = servers | std::views::filter(&Server::is_wanted);
+  for (Server& server : wanted) {
     server.rounds.clear();
     if (const auto warm = server.load().Run(outstanding, kTurn / 2); !warm.ok()) {
       return warm.status();
     }
   }
   for (int round = 0; round < rounds; ++round) {
-    for (Server& server : servers) {
+    for (Server& server : wanted) {
       std::optional<Scraper> scraper;
       if (server.is_scraped) scraper.emplace(server.subject->metrics().front());
       const double cpu_before = CpuSecondsOfServers(*server.subject);
@@ -166,6 +170,7 @@ class ServiceBenchmark {
   enum Position : size_t { kLeader, kScraped, kEcho, kFollower, kEtcd };  // in StartServers' result
   static constexpr auto kRate = &Measured::calls_per_second;
   static constexpr const char* kCpuSuffix = ", replicas' CPU per call";
+  static constexpr const char* kFollowerSuffix = ", through a follower";
 
   std::string PathOf(const char* target) const { return program_.parent_path() / "../.." / target; }
 
@@ -203,23 +208,29 @@ class ServiceBenchmark {
   absl::Status MeasureLoneWrites(const std::vector<Server>& servers) {
     std::vector<Server> lone = {servers[kLeader], servers[kEcho], servers[kFollower]};
     if (servers.size() > kEtcd) lone.push_back(servers[kEtcd]);
-    if (absl::Status status = Measure(lone, 1, rounds_); !status.ok()) return status;
     const std::string what = "CreateVm, 1 in flight";
-    results_.push_back(Compare(what, lone[0], lone[1], kRate));
-    CompareCosts(what + ", through a follower", lone[2], lone[0]);
+    lone[1].is_wanted = IsWanted(what, lone[1].name);
+    lone[2].is_wanted = IsWanted(what + kFollowerSuffix);
+    if (absl::Status status = Measure(lone, 1, rounds_); !status.ok()) return status;
+    if (lone[1].is_wanted) results_.push_back(Compare(what, lone[0], lone[1], kRate));
+    if (lone[2].is_wanted) CompareCosts(what + kFollowerSuffix, lone[2], lone[0]);
     servers.size() > kEtcd ? CompareCosts(what, lone[0], lone.back()) : AddCpuTime(what, lone[0]);
     return absl::OkStatus();
   }
 
   absl::Status MeasureConcurrentWrites(std::vector<Server>& servers) {
     for (const int outstanding : {64, 512}) {
-      if (absl::Status status = Measure(servers, outstanding, rounds_); !status.ok()) return status;
       const std::string what = fmt::format("CreateVm, {} in flight", outstanding);
+      if (!IsWanted(what)) continue;
+      const std::string scraped = what + ", scraped every second, p99";
+      servers[kScraped].is_wanted = IsWanted(scraped);
+      servers[kEcho].is_wanted = IsWanted(what, servers[kEcho].name);
+      if (absl::Status status = Measure(servers, outstanding, rounds_); !status.ok()) return status;
       const Server& ours = servers[kLeader];
-      results_.push_back(Compare(what + ", scraped every second, p99", servers[kScraped], ours,
-                                 &Measured::p99_us));
-      results_.push_back(Compare(what, ours, servers[kEcho], kRate));
-      CompareCosts(what + ", through a follower", servers[kFollower], ours);
+      if (servers[kScraped].is_wanted)
+        results_.push_back(Compare(scraped, servers[kScraped], ours, &Measured::p99_us));
+      if (servers[kEcho].is_wanted) results_.push_back(Compare(what, ours, servers[kEcho], kRate));
+      CompareCosts(what + kFollowerSuffix, servers[kFollower], ours);
       if (servers.size() <= kEtcd) {
         AddCpuTime(what, ours);
         continue;
@@ -237,8 +248,9 @@ class ServiceBenchmark {
     if (servers.size() > kEtcd)
       readers.push_back({.name = "etcd range", .subject = servers[kEtcd].subject, .is_read = true});
     for (const int outstanding : {1, 64}) {
-      if (absl::Status status = Measure(readers, outstanding, rounds_); !status.ok()) return status;
       const std::string what = fmt::format("GetVm, {} in flight", outstanding);
+      if (!IsWanted(what)) continue;
+      if (absl::Status status = Measure(readers, outstanding, rounds_); !status.ok()) return status;
       readers.size() > 1 ? CompareCosts(what, readers[0], readers[1]) : AddCosts(what, readers[0]);
     }
     return absl::OkStatus();
@@ -253,8 +265,10 @@ class ServiceBenchmark {
     if (!ours.ok()) return ours.status();
     std::vector<Server> servers = {{"blixardd", *std::move(ours)}};
     for (const int outstanding : {64, 512}) {
+      const std::string what = fmt::format("CreateVm, {} in flight, mutual TLS", outstanding);
+      if (!IsWanted(what)) continue;
       if (absl::Status status = Measure(servers, outstanding, rounds_); !status.ok()) return status;
-      AddCosts(fmt::format("CreateVm, {} in flight, mutual TLS", outstanding), servers[0]);
+      AddCosts(what, servers[0]);
     }
     return absl::OkStatus();
   }
@@ -263,6 +277,9 @@ class ServiceBenchmark {
   absl::Status CountForwardingAllocations() {
     constexpr int kOutstanding = 512;
     constexpr std::chrono::seconds kTime{5};  // of the warm-up, and of the count
+    const std::string subject =
+        fmt::format("CreateVm, {} in flight, through a follower, allocations", kOutstanding);
+    if (!IsWanted(subject)) return absl::OkStatus();
     const auto cluster = StartBlixard(PathOf("tests/rpc/dashboard/tracking_blixardd"),
                                       data_ + "/counted", Entry::kFollower);
     if (!cluster.ok()) return cluster.status();
@@ -275,14 +292,12 @@ class ServiceBenchmark {
     const absl::StatusOr<double> after = ScrapeAllocations(**cluster);
     if (!after.ok()) return after.status();
     const double per_call = (*after - *before) / measured->calls;
-    results_.push_back(
-        {.group = "service",
-         .subject =
-             fmt::format("CreateVm, {} in flight, through a follower, allocations", kOutstanding),
-         .value = per_call,
-         .unit = "per call",
-         .target = "<= 1",
-         .reached = per_call <= 1});
+    results_.push_back({.group = "service",
+                        .subject = subject,
+                        .value = per_call,
+                        .unit = "per call",
+                        .target = "<= 1",
+                        .reached = per_call <= 1});
     return absl::OkStatus();
   }
 

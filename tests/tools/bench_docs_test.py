@@ -1,5 +1,6 @@
 """Tests the generator of the benchmark tables and charts."""
 
+import re
 import shutil
 import tempfile
 import unittest
@@ -9,7 +10,7 @@ from xml.etree import ElementTree
 from bench_docs import BLOCK, PAGES, RESULTS, update
 from bench_report.charts import Chart, draw
 from bench_report.results import Result, Run, parse_runs
-from bench_report.selection import CHARTS, SLOWEST, TABLES
+from bench_report.selection import CHARTS, SLOWEST, TABLES, match_published_rows
 from bench_report.tables import Bound, Measured, Published, Row, table
 from bench_report.units import number, quantity
 
@@ -77,6 +78,20 @@ class FormatTest(unittest.TestCase):
         self.assertEqual([text.text for text in svg.findall("{*}text")], ["t", "a < b", "10 ns", "c", "40 ns"])
 
 
+class PublishedRowsTest(unittest.TestCase):
+    def test_matches_only_the_rows_and_baselines_that_are_shown(self) -> None:
+        for row, is_shown in (("CreateVm, 64 in flight", True), ("CreateVm, 512 in flight", False),
+                              ("CreateVm, 64 in flight vs etcd put", True),
+                              ("CreateVm, 64 in flight vs no-op grpc::Server", False),
+                              ("CreateVm, 64 in flight, mutual TLS, replicas' CPU per call", True),
+                              ("Raft commits, gRPC, 4 KiB, 64 in flight", True),
+                              ("remove + place, sizes15", True), ("remove + place, custom_score", True),
+                              ("remove + place, cached_plugin", False), ("remove  place, sizes15", False),
+                              ("empty nodes, W, 600 moves: gap to 237", True),
+                              ("empty nodes, W, 600 moves: CPU time", False)):
+            self.assertEqual(bool(re.fullmatch(match_published_rows(), row)), is_shown, row)
+
+
 class UpdateTest(unittest.TestCase):
     """Works on a copy of the published files."""
 
@@ -111,6 +126,10 @@ class UpdateTest(unittest.TestCase):
         update(self.root, Run("new", "m", self.full))
         self.assertEqual(self.changed_tables(), set(TABLES) - {"kubernetes"})
         self.assertEqual([run.results for run in parse_runs(self.read()[RESULTS])], [self.optional, self.full])
+
+    def test_stores_no_result_that_is_not_shown(self) -> None:
+        update(self.root, Run("new", "m", [*self.full, result("a by-product")]))
+        self.assertEqual(parse_runs(self.read()[RESULTS])[-1].results, self.full)
 
     def test_optional_group_replaces_only_its_table(self) -> None:
         update(self.root, Run("new", "m", self.optional))

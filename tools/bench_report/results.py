@@ -1,6 +1,7 @@
 """The published measurements: a JSON list of runs, each with its commit, machine and results."""
 
 import json
+import re
 from dataclasses import dataclass, replace
 from typing import TypedDict
 
@@ -58,6 +59,11 @@ def add_run(runs: list[Run], new: Run) -> list[Run]:
 
     older = [replace(run, results=list(filter(is_kept, run.results))) for run in runs]
     return [run for run in older if run.results] + [new]
+
+
+def keep_subjects(runs: list[Run], expression: str) -> list[Run]:
+    return [replace(run, results=[result for result in run.results if re.fullmatch(expression, result["subject"])])
+            for run in runs]
 
 
 def find(runs: list[Run], subject: str, peer: str | None = None) -> tuple[Run, Result]:

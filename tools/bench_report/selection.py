@@ -4,6 +4,7 @@ A row gets a baseline only if that is another project's program, a published res
 alternative. Keep the rows that Blixard loses. The versions in the labels are those of Debian 12, except Kubernetes'.
 """
 
+import re
 from dataclasses import replace
 
 from .charts import Chart
@@ -181,19 +182,23 @@ def placement_chart(runs: list[Run]) -> Chart:
                  dict(sorted(times.items(), key=lambda item: item[1])))
 
 
+RAFT_LOADS = ("1 in flight", "64 in flight", "512 in flight", "4 KiB, 64 in flight")
+TCP_BARS = [Row(load, f"Raft commits, TCP, {load}", C_RAFT) for load in RAFT_LOADS]
+GRPC_BARS = [Row(load, f"Raft commits, gRPC, {load}") for load in RAFT_LOADS]
+CACHE_BARS = [Row(load, f"ArcCache of 100 names, {load}", LRU) for load in (
+    "0 % misses", "10 % misses", "100 % misses", "0 % misses, 2 threads", "10 % misses, 2 threads")]
+
+
 def raft_chart(runs: list[Run]) -> Chart:
-    rates = {load: both_sides(runs, f"Raft commits, TCP, {load}", C_RAFT)
-             + [find(runs, f"Raft commits, gRPC, {load}")[1]["value"]]
-             for load in ("1 in flight", "64 in flight", "512 in flight", "4 KiB, 64 in flight")}
+    rates = {tcp.label: both_sides(runs, tcp.subject, C_RAFT) + [grpc.find(runs)[1]["value"]]
+             for tcp, grpc in zip(TCP_BARS, GRPC_BARS)}
     return Chart("Synced commits on three processes (higher is better)", "thousand/s", rates,
                  ("Blixard, TCP", C_RAFT.label, "Blixard, gRPC"))
 
 
 def cache_chart(runs: list[Run]) -> Chart:
-    loads = ("0 % misses", "10 % misses", "100 % misses", "0 % misses, 2 threads", "10 % misses, 2 threads")
     return Chart("A cache lookup with a string key (lower is better)", "ns",
-                 {load: both_sides(runs, f"ArcCache of 100 names, {load}", LRU) for load in loads},
-                 ("ArcCache", LRU.label))
+                 {row.label: both_sides(runs, row.subject, LRU) for row in CACHE_BARS}, ("ArcCache", LRU.label))
 
 
 CHARTS = {
@@ -201,3 +206,10 @@ CHARTS = {
     "docs/bench_raft.svg": raft_chart,
     "docs/bench_cache.svg": cache_chart,
 }
+
+
+def match_published_rows() -> str:
+    """Returns a regular expression for the results that a table or chart shows, as bench/wanted_rows.h takes it."""
+    rows = [row for table in TABLES.values() for row in table] + TCP_BARS + GRPC_BARS + CACHE_BARS
+    built_in_workloads = f"{re.escape(PLACEMENT_PREFIX)}(?!(?:{'|'.join(PLUGIN_WORKLOADS)})$).+"
+    return "|".join(dict.fromkeys([built_in_workloads, *(each for row in rows for each in row.match_results())]))

@@ -1,10 +1,13 @@
 """Renders chosen results as Markdown tables."""
 
+import re
 import textwrap
 from dataclasses import dataclass, replace
 
 from .results import Result, Run, find, find_suffixes
 from .units import quantity, scale_for
+
+BOUND_INFIX = ": gap to "
 
 
 @dataclass(frozen=True)
@@ -40,13 +43,21 @@ class Row:
     def find(self, runs: list[Run]) -> tuple[Run, Result]:
         return find(runs, self.subject, self.baseline.peer if isinstance(self.baseline, Measured) else None)
 
+    def match_results(self) -> list[str]:
+        """Returns a regular expression for each result that the row reads."""
+        peer = f"(?: vs {re.escape(self.baseline.peer)})?" if isinstance(self.baseline, Measured) else ""
+        expressions = [re.escape(subject) + peer for subject in (self.subject, self.cpu_subject) if subject]
+        if isinstance(self.baseline, Bound):
+            expressions.append(re.escape(self.subject + BOUND_INFIX) + ".+")
+        return expressions
+
 
 def compare(row: Row, result: Result, runs: list[Run]) -> tuple[float | None, float | None]:
     """Returns the baseline's value and the ratio."""
     if isinstance(row.baseline, Published):
         return row.baseline.value, result["value"] / row.baseline.value
     if isinstance(row.baseline, Bound):
-        bound = float(find_suffixes(runs, f"{row.subject}: gap to ")[0])
+        bound = float(find_suffixes(runs, row.subject + BOUND_INFIX)[0])
         return bound, min(bound, result["value"]) / max(bound, result["value"])
     return result["peer_value"], result["ratio"]
 
