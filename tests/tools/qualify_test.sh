@@ -3,15 +3,19 @@
 set -euo pipefail
 source=$TEST_SRCDIR/$TEST_WORKSPACE
 export XDG_CACHE_HOME=$TEST_TMPDIR/cache PATH=$TEST_TMPDIR/bin:$PATH RAN=$TEST_TMPDIR/ran
-mkdir -p "$TEST_TMPDIR"/{bin,checkout/{tools/linter,tests/tools}}
+mkdir -p "$TEST_TMPDIR"/{bin,checkout/{docs,tools/linter,tests/tools}}
 cd "$TEST_TMPDIR/checkout"
 cp "$source"/tools/{qualify,steps.sh} tools
 echo 'ensure_packages() { :; }' >tools/packages.sh
 echo old >tools/linter/base.txt
-for check in tools/{bench,build,chaos,check_upgrade,demo,lint,simulate,simulate_operations,test} \
+for check in tools/{bench,build,chaos,check_upgrade,demo,fuzz,lint,simulate,simulate_operations,soak,stress,test} \
   tests/tools/lint_test.py ../bin/bazel; do
   cat >"$check" <<'SCRIPT'
 #!/usr/bin/env bash
+case "${0##*/} $*" in
+  'bazel query '*) [[ $* != *outside* ]] || printf '%s\n' //docs:setup.md //:README.md; exit "${QUERY_STATUS:-0}" ;;
+  'fuzz ') printf '%s\n' 'message    from a peer' 'selector   of labels'; exit ;;
+esac
 echo "${0##*/} $*" >>"$RAN"
 [[ "${0##*/} $*" != ${INTERRUPT:-} ]] || kill -TERM "$(cat "$RAN.pid")"
 [[ "${0##*/} $*" != ${CTRL_C:-} ]] || kill -INT "$PPID" "$(cat "$RAN.pid")"
@@ -48,26 +52,28 @@ commit
 
 qualify 0 --list
 expect "$ran" ''
-expect "$output" '*mutants* 9 *tools/test --guards=mutants*'
-for wrong in "mutants bogus" --bogus "--list --restart" @; do
+expect "$output" '*tools/test --guards=mutants*total*only if you name them*sanitizers*lint*platforms*soak*stress*'
+awk '/^total / { exit !($2 == sum && sum <= 180) } /^[a-z]/ { sum += $2; if ($2 > 60) exit 1 }' <<<"$output" ||
+  fail "want default steps of at most 60 minutes each, which add up to their total of at most 180"
+for wrong in "mutants bogus" layering --bogus "--list --restart" @; do
   # shellcheck disable=SC2086
   qualify 2 $wrong
   expect "$ran" ''
 done
 
 # Ctrl-C ends the step, even if its command handles the signal, as Bazel does.
-CTRL_C='test --gcc' qualify 130 gcc
-expect "$ran" 'test --gcc'
+CTRL_C='demo --release' qualify 130 programs
+expect "$ran" 'demo --release'
 
 # An interrupted run continues, and a failure stops neither its step nor the others.
 INTERRUPT='test --guards=mutants' qualify 130
 expect "$ran" 'test --guards=build,*,test --guards=mutants'
-FAIL='test --gcc' qualify 1
-expect "$ran" 'test --guards=mutants,*,test --gcc,test --gcc --guards,*,check_upgrade ,*,lint --all'
-expect "$output" '*Failed: gcc*passed, 1 failed'
+FAIL='demo --release' qualify 1
+expect "$ran" 'test --guards=mutants,*,demo --release,build //agent:blixard-agent,*,check_upgrade ,*,lint '
+expect "$output" '*Failed: programs*passed, 1 failed'
 expect "$(cat tools/linter/base.txt)" "$(git rev-parse HEAD)"
 qualify 0
-expect "$ran" 'test --gcc,test --gcc --guards'
+expect "$ran" 'demo --release,build //agent:blixard-agent'
 qualify 0
 expect "$ran" ''
 qualify 0 --list mutants
@@ -78,7 +84,34 @@ FAIL='test *' qualify 1 mutants
 qualify 0
 expect "$ran" 'test --guards=mutants'
 qualify 0 --restart
-expect "$ran" 'test --guards=build,*,lint --all'
+expect "$ran" 'test --guards=build,*,lint '
+expect "$ran" '*fuzz message --seconds 20 *'
+expect "$ran" '*fuzz selector --seconds 20 *'
+[[ ! $ran, =~ soak|stress|platforms|--all|--sanitizers, ]] || fail "a step ran that was not named"
+qualify 0 sanitizers soak stress
+expect "$ran" 'test --sanitizers,soak ,stress '
+FAIL='fuzz message *' qualify 1 fuzz
+qualify 0
+
+# A pass outlasts changes of the linters' base and of pages that the step does not read.
+echo text >docs/other.md
+commit
+qualify 0
+expect "$ran" ''
+for change in 'touch docs/setup.md' 'touch README.md' 'git mv docs/setup.md docs/moved.md'; do
+  $change
+  commit
+  qualify 0
+  expect "$ran" 'test --outside'
+done
+echo more >>docs/other.md
+commit
+QUERY_STATUS=1 qualify 0 --list outside
+[[ $output != *'(passed)'* ]] || fail "a step counts as passed although its pages are unknown"
+touch docs/chart.svg
+commit
+qualify 0
+expect "$ran" 'test --guards=build,*,lint '
 
 # The new seeds depend on the commit alone.
 qualify 0 new-seeds
@@ -91,13 +124,19 @@ qualify 0 new-seeds
 
 # Only a lint that passes on the commit itself moves the base.
 base=$(cat tools/linter/base.txt)
-FAIL='lint --all' qualify 1 lint
+touch source.cc
+commit
+FAIL='lint *' qualify 1 lint lint-changes
+qualify 0 new-seeds
 EDIT='lint --all' qualify 0 lint
 qualify 0
-expect "$ran" 'test --guards=build,*simulate --start *,lint --all'
+expect "$ran" 'test --guards=build,*simulate --start *,lint '
 expect "$(cat tools/linter/base.txt)" "$base"
 rm edited
 qualify 0
-expect "$ran" 'test --guards=build,*,lint --all'
+expect "$ran" 'test --guards=build,*,lint '
 [[ $ran != *'simulate --start'* ]] || fail "a step that had passed ran again"
+expect "$(cat tools/linter/base.txt)" "$(git rev-parse HEAD)"
+commit
+qualify 0 lint
 expect "$(cat tools/linter/base.txt)" "$(git rev-parse HEAD)"

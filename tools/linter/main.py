@@ -1,8 +1,8 @@
 """Lints C++ with clang-tidy, Python with flake8 and mypy (not tests), and shell scripts with shellcheck.
 
 It checks all shell scripts, and the C++ and Python files added after release bb4beaa. Generated
-*_pb2.py files are skipped. By default, clang-tidy gets only the files that differ from the last
-fully linted commit (tools/linter/base.txt), or all of them if the clone lacks that commit.
+*_pb2.py files are skipped. By default, clang-tidy gets only the files that differ from the commit
+in tools/linter/base.txt, which has passed, or all of them if the clone lacks that commit.
 clang-tidy passes are cached in ~/.cache/blixard-lint (or under $XDG_CACHE_HOME).
 
 Exit codes: 0 no findings; 1 a finding, or a file was not analyzed; 2 wrong usage or a failed setup.
@@ -51,7 +51,7 @@ def is_script(name: str, suffix: str, interpreter: bytes) -> bool:
 
 
 def find_unchanged_cpp() -> set[str]:
-    """The C++ files that are as in the last fully linted commit. Empty if the clone lacks that commit."""
+    """The C++ files that are as in the base commit. Empty if the clone lacks that commit."""
     base = BASE.read_text().strip() if BASE.is_file() else ""
     if subprocess.run(["git", "cat-file", "-e", "--", f"{base}^{{commit}}"], capture_output=True).returncode:
         print(f"clang-tidy gets every file, because this clone lacks the commit in {BASE}", flush=True)
