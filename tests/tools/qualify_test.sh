@@ -113,11 +113,14 @@ commit
 qualify 0
 expect "$ran" 'test --guards=build,*,lint '
 
-# The new seeds depend on the commit alone.
+# The new seeds depend only on the last commit that has changed the code.
 qualify 0 new-seeds
 seeds=$ran
+echo more >>docs/other.md
+commit
 qualify 0 new-seeds
 expect "$ran" "$seeds"
+touch header.h
 commit
 qualify 0 new-seeds
 [ "$ran" != "$seeds" ] || fail "another commit searched the same seeds"
