@@ -111,6 +111,7 @@ class NamesTest(ClusterTest):
         self.assertRaises(errors.DeadlineExceededError, client.with_options(timeout=1).get_status)
         agent = self.start_agent(f"moved.test:{self.port}")
         self.assertTrue(any("cannot reach moved.test" in line for line in agent.stderr or ()))
-        self.hosts.write_text(HOSTS + "127.0.0.2 moved.test\n")
+        with self.hosts.open("r+") as hosts:  # a lookup in a truncated file would go on to the DNS server
+            hosts.write(HOSTS + "127.0.0.2 moved.test\n")
         client.get_status()
         self.await_agent()
