@@ -2,6 +2,7 @@
 // The mutants D1 to D6 name these tests.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <initializer_list>
 #include <vector>
@@ -24,17 +25,21 @@ struct DatabaseScenario {
     for (fault.a = 0; fault.a < voters; ++fault.a, fault.time += gap) faults.push_back(fault);
   }
 
-  // Every run must hold, and each of `reached` must happen in some run.
-  void Expect(std::initializer_list<Rare> reached) const {
+  // Every run must hold, and each of `reached` must happen in some run. Returns the virtual time
+  // of the longest run.
+  VirtualTime Expect(std::initializer_list<Rare> reached) const {
     Coverage coverage;
+    VirtualTime longest = 0;
     for (uint64_t i = 0; i < seeds; ++i) {
       const uint64_t seed = DatabaseSeed(i);
       const WorldResult result =
           RunWorld({.seed = seed, .replicas = voters, .chaos = chaos, .faults = faults});
-      ASSERT_EQ(result.violation, "") << "seed " << seed;
+      EXPECT_EQ(result.violation, "") << "seed " << seed;
       coverage.Add(result.coverage);
+      longest = std::max(longest, result.simulated);
     }
     for (const Rare rare : reached) EXPECT_GT(coverage.hits(rare), 0U) << RareName(rare);
+    return longest;
   }
 };
 
@@ -140,6 +145,17 @@ TEST(DurableWorldTest, CopyOutlastsSeveralCheckpointsAndServesARepeatedTransfer)
   scenario.AddForEachVoter(
       {.time = kSecond, .duration = 15 * kSecond, .kind = FaultKind::kSlowCopies, .amount = 7000});
   scenario.Expect({Rare::kCopyOutlastedCheckpoints, Rare::kOlderCopySent});
+}
+
+// The leader's backoff of 30 s ends long after the faults.
+TEST(DurableWorldTest, MemberThatHasRefusedASlowCopyCatchesUpAfterTheBackoff) {
+  DatabaseScenario scenario;
+  scenario.faults = {{.time = 3 * kSecond, .duration = 11 * kSecond, .kind = FaultKind::kCrash},
+                     {.time = 13 * kSecond, .duration = 7 * kSecond, .kind = FaultKind::kDiskFull}};
+  scenario.AddForEachVoter(
+      {.time = kSecond, .duration = 15 * kSecond, .kind = FaultKind::kSlowCopies, .amount = 3000});
+  // Any other run ends earlier: it converges once after the faults, and once after a replacement.
+  EXPECT_GT(scenario.Expect({Rare::kCopySlowed}), scenario.chaos + (2 * WorldOptions().heal));
 }
 
 TEST(DurableWorldTest, CopyIsCancelledWhenItsLeaderStepsDown) {

@@ -648,6 +648,8 @@ void VirtualReplica::RunCourier() {
       NoteFed(event);
     } else if (event.status.ok()) {
       coverage_.Hit(Rare::kSnapshotDelivered);
+    } else if (event.is_refused) {
+      surroundings_.OnCopyFailed(id());
     }
     batch_.snapshot_events.push_back(std::move(event));
   }

@@ -80,6 +80,8 @@ class ReplicaSurroundings : public Transport, public StageClock, public AnswerTa
   virtual void ScheduleCourier(ReplicaId replica) = 0;
   virtual void SendPiece(const SnapshotPiece& piece) = 0;
   virtual void OnToldOfRemoval(ReplicaId replica) = 0;
+  // The leader could not write the copy of its database, or a peer has refused that copy.
+  virtual void OnCopyFailed(ReplicaId leader) = 0;
 };
 
 // How a group elects; the same on all its replicas, except for the priority.

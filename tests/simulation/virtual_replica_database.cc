@@ -91,7 +91,11 @@ void VirtualReplica::TakeCopy(SnapshotTask task) {
 
 void VirtualReplica::RunCopy() {
   const SnapshotEvent& event = batch_.snapshot_events.emplace_back(saver_->Execute(*copy_task_));
-  if (absl::IsCancelled(event.status)) coverage_.Hit(Rare::kCopyCancelled);
+  if (absl::IsCancelled(event.status)) {
+    coverage_.Hit(Rare::kCopyCancelled);
+  } else if (!event.status.ok()) {
+    surroundings_.OnCopyFailed(id());
+  }
   copy_task_.reset();
   Round();
 }

@@ -111,6 +111,7 @@ class World final : public ReplicaSurroundings {
   void SendPiece(const SnapshotPiece& piece) override;
   void Answer(ReplicaId replica, const ClientAnswer& answer) override;
   void OnToldOfRemoval(ReplicaId replica) override;
+  void OnCopyFailed(ReplicaId leader) override;
   void Flush() override {}
   VirtualTime LocalNow(ReplicaId replica) override {
     return room_.of(replica).clock.At(agenda_.now());
@@ -177,6 +178,8 @@ class World final : public ReplicaSurroundings {
   bool converged_ = false;
   bool has_replaced_idle_member_ = false;
   VirtualTime last_fault_ = options_.chaos;
+  std::map<ReplicaId, VirtualTime> copy_delays_;  // that a fault has added to each one's last copy
+  VirtualTime copy_backoff_until_ = 0;
   uint32_t completed_at_heal_ = 0;
   LogIndex committed_at_heal_;
   uint64_t events_ = 0;
@@ -464,6 +467,7 @@ void World::ScheduleSnapshots(ReplicaId replica) {
 void World::ScheduleCopy(ReplicaId replica) {
   const VirtualTime slower = room_.of(replica).copies_slower;
   if (slower > 0) coverage_.Hit(Rare::kCopySlowed);
+  copy_delays_[replica] = slower;
   ScheduleWork(replica, EventKind::kCopy,
                slower + DiskTime(replica, DrawMicroseconds(500, 100'000)));
 }
@@ -577,6 +581,13 @@ void World::OnToldOfRemoval(ReplicaId replica) {
     checks_.Fail("a voter is told that it has been removed");
 }
 
+// The leader now waits ten times as long as the copy took (docs/checkpoints.md). The part of that
+// wait which a fault has caused counts as part of the fault.
+void World::OnCopyFailed(ReplicaId leader) {
+  const VirtualTime delay = std::exchange(copy_delays_[leader], 0);
+  if (delay > 0) copy_backoff_until_ = std::max(copy_backoff_until_, agenda_.now() + (10 * delay));
+}
+
 // No fault is left, and everybody who is down comes up.
 void World::Heal() {
   healed_ = true;
@@ -651,7 +662,7 @@ void World::LookForConvergence() {
     has_replaced_idle_member_ = ReplaceMemberOfIdleGroup();
     converged_ = !has_replaced_idle_member_;
   }
-  if (!converged_ && agenda_.now() > last_fault_ + options_.heal) {
+  if (!converged_ && agenda_.now() > std::max(last_fault_, copy_backoff_until_) + options_.heal) {
     const std::string why = WhyNotConverged(room_);
     checks_.Fail(absl::StrCat("not converged ", options_.heal / kSecond,
                               " s after the last fault: ", why.empty() ? "a client waits" : why,
