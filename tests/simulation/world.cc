@@ -584,7 +584,9 @@ void World::OnToldOfRemoval(ReplicaId replica) {
 // The leader now waits ten times as long as the copy took (docs/checkpoints.md). The part of that
 // wait which a fault has caused counts as part of the fault.
 void World::OnCopyFailed(ReplicaId leader) {
-  const VirtualTime delay = std::exchange(copy_delays_[leader], 0);
+  const VirtualTime delay = copy_delays_[leader];
+  // Each refusal of a kept copy starts the wait again, but no fault explains a series of them now.
+  if (healed_) copy_delays_.erase(leader);
   if (delay > 0) copy_backoff_until_ = std::max(copy_backoff_until_, agenda_.now() + (10 * delay));
 }
 
