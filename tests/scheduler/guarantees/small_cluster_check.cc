@@ -21,7 +21,7 @@ class SmallClusterCheck final : public Check {
       const std::string previous = std::exchange(nodes_[vm], node);
       if (!should_run && !previous.empty() && !node.empty() && node != previous &&
           view_.IsCordoned(previous) && AreAllSettled()) {
-        taken_[previous][node] += truth_.specs.at(vm).vcpus;
+        if (!FollowsRunningMember(vm, node)) taken_[previous][node] += truth_.specs.at(vm).vcpus;
         ++history_.coverage["stopped VMs drained"];
       }
     }
@@ -67,6 +67,17 @@ class SmallClusterCheck final : public Check {
   bool AreAllSettled() const {
     return std::ranges::all_of(truth_.hosts,
                                [&](const auto& host) { return truth_.IsSettled(host.first); });
+  }
+
+  // Required affinity takes a stopped VM along, so its room is part of the running member's.
+  bool FollowsRunningMember(const std::string& vm, const std::string& node) const {
+    const std::string& group = truth_.specs.at(vm).group;
+    if (!group.starts_with(kTiedGroups)) return false;
+    return std::ranges::any_of(truth_.intent.should_run, [&](const auto& entry) {
+      const auto& [member, should_run] = entry;
+      return should_run && truth_.specs.at(member).group == group &&
+             (view_.NodeOf(member) == node || view_.Status(member).target == node);
+    });
   }
 
   // Apart from its capacity.
