@@ -13,7 +13,9 @@ for check in tools/{bench,build,chaos,check_upgrade,demo,fuzz,lint,simulate,simu
   cat >"$check" <<'SCRIPT'
 #!/usr/bin/env bash
 case "${0##*/} $*" in
-  'bazel query '*) [[ $* != *outside* ]] || printf '%s\n' //docs:setup.md //:README.md; exit "${QUERY_STATUS:-0}" ;;
+  'bazel query '*deps*) [[ $* != *'tags, outside'* ]] || printf '%s\n' //docs:setup.md //:README.md
+    exit "${QUERY_STATUS:-0}" ;;
+  'bazel query '*) echo //tests:queried; exit ;;
   'fuzz ') printf '%s\n' 'message    from a peer' 'selector   of labels'; exit ;;
 esac
 echo "${0##*/} $*" >>"$RAN"
@@ -102,7 +104,7 @@ for change in 'touch docs/setup.md' 'touch README.md' 'git mv docs/setup.md docs
   $change
   commit
   qualify 0
-  expect "$ran" 'test --outside'
+  expect "$ran" 'test --outside //tests:queried'
 done
 echo more >>docs/other.md
 commit
